@@ -1,7 +1,8 @@
 //! Reputations of node ids, and the consequences of misbehavior.
 //!
 //! A reputation ranges from -100 to +100, starts at 0 and decays toward 0 with a half-life of ten minutes. Values are in
-//! hundredths, to avoid floating-point numbers.
+//! hundredths, to avoid floating-point numbers. They are stored much more finely, because a peer can be rewarded many times a second,
+//! and the decay in between is far less than a hundredth.
 
 use super::{Peer, Peers};
 use crate::chain::NodeId;
@@ -16,6 +17,8 @@ use std::time::Duration;
 const HIGHEST: i32 = 10_000;
 pub(super) const LOWEST: i32 = -10_000;
 const HALF_LIFE: Duration = Duration::from_secs(600);
+/// Units of a stored reputation in a hundredth.
+const FINE: i64 = 1_000_000;
 /// Node ids kept with a reputation. Beyond this the one nearest to 0 is dropped.
 const MAX_ENTRIES: usize = 10_000;
 /// Limit of what a peer earns with transactions in one [`EARNING_PERIOD`], so that spam cannot raise a reputation.
@@ -55,13 +58,47 @@ impl Contribution {
             Self::Transactions(_) => 10,
         }
     }
+
+    /// The most that a peer earns with it in an hour, in hundredths; `None` if there is no such limit.
+    pub const fn hourly_limit(self) -> Option<i32> {
+        match self {
+            Self::Block => None,
+            Self::Transactions(_) => Some(TRANSACTION_EARNINGS),
+        }
+    }
 }
 
 struct Score {
-    value: i32,
-    at: Time,
+    /// In units of [`FINE`]: the value at `began` that decays to the present one.
+    initial: i64,
+    /// When a half-life began. A change doesn't begin a new one, because the decay is slowest at that point.
+    began: Time,
     /// Earned with transactions in the current period, and when the period began.
     earned: (i32, Time),
+}
+
+impl Score {
+    /// In units of [`FINE`]. Less than a hundredth is nothing.
+    fn exact(&self, now: Time) -> i64 {
+        let value = decay(self.initial, now.since(self.began));
+        if value.abs() < FINE { 0 } else { value }
+    }
+
+    /// In hundredths, rounded away from 0 as [`decayed`] does.
+    fn value(&self, now: Time) -> i32 {
+        let exact = self.exact(now);
+        (exact.signum() * ((exact.abs() + FINE - 1) / FINE)) as i32
+    }
+
+    fn add(&mut self, delta: i32, now: Time) {
+        let before = self.exact(now);
+        let after = (before + i64::from(delta) * FINE).clamp(i64::from(LOWEST) * FINE, i64::from(HIGHEST) * FINE);
+
+        let half_life = HALF_LIFE.as_micros() as i128;
+        let passed = if before == 0 { 0 } else { now.since(self.began).as_micros() as i128 % half_life };
+        self.began = Time(now.0 - passed as u64);
+        self.initial = (i128::from(after) * 2 * half_life / (2 * half_life - passed)) as i64;
+    }
 }
 
 #[derive(Default)]
@@ -72,37 +109,40 @@ pub(super) struct Reputations {
 /// The reputation that is left of `value` (in hundredths) after `passed` without a change. It halves every ten minutes, linearly
 /// in between.
 pub fn decayed(value: i32, passed: Duration) -> i32 {
+    decay(value.into(), passed) as i32
+}
+
+fn decay(value: i64, passed: Duration) -> i64 {
     let half_lives = passed.as_micros() / HALF_LIFE.as_micros();
     if half_lives >= 15 {
         return 0;
     }
     let rest = (passed.as_micros() % HALF_LIFE.as_micros()) as i128;
     let value = i128::from(value) / (1 << half_lives);
-    (value - value * rest / (2 * HALF_LIFE.as_micros() as i128)) as i32
+    (value - value * rest / (2 * HALF_LIFE.as_micros() as i128)) as i64
 }
 
 impl Reputations {
     pub(super) fn value(&self, peer: &NodeId, now: Time) -> i32 {
-        self.entries.get(peer).map_or(0, |entry| decayed(entry.value, now.since(entry.at)))
+        self.entries.get(peer).map_or(0, |entry| entry.value(now))
     }
 
     /// Returns the new value.
     fn change(&mut self, peer: &NodeId, delta: i32, now: Time) -> i32 {
-        let value = self.value(peer, now).saturating_add(delta).clamp(LOWEST, HIGHEST);
         if self.entries.len() >= MAX_ENTRIES && !self.entries.contains_key(peer) {
             // An entry with earnings in the current period goes last, or the peer could earn them again.
             let importance = |(id, entry): &(&NodeId, &Score)| {
                 let earns = entry.earned.0 > 0 && now.since(entry.earned.1) <= EARNING_PERIOD;
-                (earns, decayed(entry.value, now.since(entry.at)).abs(), **id)
+                (earns, entry.value(now).abs(), **id)
             };
             let least = self.entries.iter().min_by_key(importance).map(|(id, _)| *id);
             if let Some(least) = least {
                 self.entries.remove(&least);
             }
         }
-        let entry = self.entries.get_or_insert_with(*peer, || Score { value: 0, at: now, earned: (0, now) });
-        (entry.value, entry.at) = (value, now);
-        value
+        let entry = self.entries.get_or_insert_with(*peer, || Score { initial: 0, began: now, earned: (0, now) });
+        entry.add(delta, now);
+        entry.value(now)
     }
 
     /// Grants as much of `wanted` as the peer may still earn with transactions.
@@ -206,6 +246,29 @@ mod tests {
         assert_eq!(decayed(4_000, HALF_LIFE / 2), 3_000);
         assert_eq!(decayed(LOWEST, HALF_LIFE * 20), 0);
         assert_eq!(decayed(HIGHEST, Duration::MAX), 0);
+    }
+
+    #[test]
+    fn reputation_halves_however_often_it_changes() {
+        for (value, millis) in [(200, 50), (-1_900, 50), (9_000, 1_000), (200, 40_000)] {
+            let mut reputations = Reputations::default();
+            reputations.change(&PEER, value, Time(0));
+            for now in (0..=2 * HALF_LIFE.as_millis() as u64).step_by(millis) {
+                reputations.earn(&PEER, 0, Time::from_millis(now));
+            }
+            // The slightest excess is rounded up to a hundredth.
+            let left = reputations.value(&PEER, Time(0) + HALF_LIFE * 2);
+            assert!(left.abs_diff(value / 4) <= 1, "{left} of {value} with a change every {millis} ms");
+        }
+    }
+
+    #[test]
+    fn later_change_halves_in_ten_minutes_too() {
+        let mut reputations = Reputations::default();
+        let later = Time(0) + HALF_LIFE / 2;
+        reputations.change(&PEER, 4_000, Time(0));
+        assert_eq!(reputations.change(&PEER, 1_000, later), 4_000);
+        assert_eq!(reputations.value(&PEER, later + HALF_LIFE), 2_000);
     }
 
     #[test]

@@ -1,5 +1,6 @@
 //! Why a peer has its reputation.
 
+use rumormill_node::proto::Contribution;
 use serde::{Deserialize, Serialize};
 
 /// One term of the sum that a reputation is.
@@ -19,4 +20,15 @@ pub enum ReputationCause {
     Cap,
     /// What has faded with time.
     Decay,
+}
+
+impl ReputationCause {
+    /// The most points that it earns in an hour, if there is such a limit. Its count then leaves out what went beyond that.
+    pub fn hourly_limit(&self) -> Option<f64> {
+        let Self::Conduct { reason, .. } = self else { return None };
+        // Histories and RPC identify a cause by its name.
+        let contributions = [Contribution::Block, Contribution::Transactions(1)];
+        let contribution = contributions.into_iter().find(|contribution| contribution.to_string() == *reason)?;
+        Some(f64::from(contribution.hourly_limit()?) / 100.0)
+    }
 }

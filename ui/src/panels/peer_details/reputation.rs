@@ -34,13 +34,17 @@ fn signed(tenths: i64) -> String {
     if tenths == 0 { "0".to_owned() } else { format!("{:+.1}", tenths as f64 / 10.0) }
 }
 
-/// Rows of the terms and their sum.
+/// Rows of the terms, their limits and their sum.
 pub(super) fn sum_rows(peer: &Peer) -> usize {
-    rounded_terms(peer).len() + 1
+    let terms = rounded_terms(peer);
+    let limits = terms.iter().filter(|(_, cause)| cause.hourly_limit().is_some()).count();
+    terms.len() + limits + 1
 }
 
 fn describe(ctx: &RenderContext<'_>, cause: &ReputationCause) -> String {
     match cause {
+        // The count would stop at the limit, although the peer goes on.
+        ReputationCause::Conduct { reason, .. } if cause.hourly_limit().is_some() => reason.clone(),
         ReputationCause::Conduct { reason, count } => {
             format!("{}{} {reason}", format::exact(*count), ctx.glyphs.set.choose("×", "x"))
         }
@@ -64,6 +68,9 @@ fn sum_lines(ctx: &RenderContext<'_>, peer: &Peer) -> Vec<Line> {
             _ => theme.label,
         };
         lines.push((signed(*tenths), style, describe(ctx, cause)));
+        if let Some(limit) = cause.hourly_limit() {
+            lines.push((String::new(), theme.label, format!("(earns at most +{limit} an hour)")));
+        }
     }
 
     let sum = terms.iter().map(|(tenths, _)| *tenths).fold(0, i64::saturating_add);
@@ -104,7 +111,17 @@ pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, peer: &Peer, has_lef
 mod tests {
     use super::*;
     use proptest::prelude::*;
+    use rumormill_node::proto::Contribution;
     use rumormill_scenario::state::model::ReputationTerm;
+
+    #[test]
+    fn reward_with_a_limit_has_a_row_for_that() {
+        let rows = |contribution: Contribution| {
+            let cause = ReputationCause::Conduct { reason: contribution.to_string(), count: 20 };
+            sum_rows(&Peer { reputation_terms: vec![ReputationTerm { cause, points: 2.0 }], ..Peer::default() })
+        };
+        assert_eq!([Contribution::Block, Contribution::Transactions(3)].map(rows), [2, 3]);
+    }
 
     proptest! {
         #[test]
