@@ -103,7 +103,7 @@ pub struct BookEntry {
     pub last_seen: Option<Duration>,
     /// Whether a dial has succeeded, also in an earlier run.
     pub has_answered: bool,
-    /// Time since a dialed connection began or ended well in this run.
+    /// Time since a connection with it last worked in this run, whichever side had dialed.
     pub last_success: Option<Duration>,
     /// Failed dials and short connections in a row.
     pub failures: u32,

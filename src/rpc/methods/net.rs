@@ -208,7 +208,7 @@ struct AddressInfo {
     source: String,
     /// Whether a dial has succeeded, also in an earlier run.
     has_answered: bool,
-    /// Seconds since a dialed connection last worked in this run; 0 while it is open.
+    /// Seconds since a connection with it last worked in this run, whichever side had dialed; 0 while it is open.
     last_success: Option<u64>,
     /// Failed dials and short connections in a row.
     failures: u32,

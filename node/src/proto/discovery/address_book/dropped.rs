@@ -12,6 +12,7 @@ struct BackOff {
     until: Time,
     failures: u32,
     failing: Time,
+    answered: Time,
 }
 
 #[derive(Default)]
@@ -20,7 +21,8 @@ pub(super) struct Dropped(SmallMap<SocketAddr, BackOff>);
 impl Dropped {
     /// Keeps an address out until its next dial would have been due.
     pub(super) fn insert(&mut self, address: SocketAddr, entry: &AddressEntry) {
-        self.0.insert(address, BackOff { until: entry.next, failures: entry.failures, failing: entry.failing });
+        let AddressEntry { next: until, failures, failing, answered, .. } = *entry;
+        self.0.insert(address, BackOff { until, failures, failing, answered });
         if self.0.len() > DROPPED_ADDRESSES
             && let Some((&earliest, _)) = self.0.iter().min_by_key(|(_, back_off)| back_off.until)
         {
@@ -41,6 +43,7 @@ impl Dropped {
         if let Some(back_off) = self.0.get(address) {
             entry.failures = back_off.failures;
             entry.failing = back_off.failing;
+            entry.answered = back_off.answered;
         }
     }
 

@@ -41,7 +41,7 @@ pub(super) struct AddressEntry {
     pub(super) connection: ConnectionState,
     /// When it was last known alive; `Time(0)` for never.
     pub(super) seen: Time,
-    /// When a connection that this node dialed last worked, since the node started; `Time(0)` for never.
+    /// When a connection with it last worked, whichever side had dialed, since the node started; `Time(0)` for never.
     pub(super) answered: Time,
     /// When it was added.
     pub(super) since: Time,

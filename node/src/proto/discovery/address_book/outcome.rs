@@ -181,9 +181,12 @@ impl AddressBook {
         });
     }
 
-    /// An inbound peer disconnected. It is not dialed immediately.
+    /// An inbound peer disconnected. Its address has worked until now, and is not dialed immediately.
     pub(crate) fn note_inbound_lost(&mut self, cx: &Context, address: SocketAddr) {
-        self.update(&address, |entry| entry.next = entry.next.max(cx.now + cx.config.timing.first_redial_pause()));
+        self.update(&address, |entry| {
+            entry.answered = cx.now;
+            entry.next = entry.next.max(cx.now + cx.config.timing.first_redial_pause());
+        });
     }
 }
 
