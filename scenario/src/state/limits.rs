@@ -126,6 +126,8 @@ pub const SYNC_SMOOTHING: Duration = Duration::from_secs(5);
 pub const SYNC_STALL_BLOCKS: f64 = 4.0;
 /// The least such time: a late block is requested from another peer sooner.
 pub const SYNC_STALL: Duration = Duration::from_secs(2);
+/// That time also lasts this many of the last pauses between blocks, because a limited download arrives in batches.
+pub(super) const SYNC_STALL_PAUSES: u32 = 2;
 /// Time without progress after which a download is reported as stalled.
 pub(super) const STALLED: Duration = Duration::from_secs(10);
 /// Minimum time between two measurements of the rate.

@@ -142,6 +142,7 @@ pub struct SyncStatus {
     /// Height to reach.
     pub target: u64,
     pub percent: u64,
+    /// 0 if the speed is unknown: before two batches of blocks have arrived, and while none arrive.
     pub blocks_per_second: f64,
     /// Estimated seconds until the target is reached.
     pub seconds_left: Option<u64>,

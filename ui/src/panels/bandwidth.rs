@@ -49,11 +49,21 @@ impl Series {
     }
 }
 
+/// The cell for a rate of a node or of one of its peers, in bytes per second. It is empty while the rate is unknown.
+pub(super) fn rate(node: &Node, bytes: u64) -> String {
+    if node.lacks_rates { String::new() } else { format::bytes(bytes) }
+}
+
 /// Draws the traffic of a node, or of all nodes together.
 pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, node: Option<&Node>) {
     let (theme, snapshot) = (ctx.theme, ctx.snapshot);
     let title = node.map_or_else(|| "Bandwidth".to_owned(), |node| ctx.title_of("Bandwidth", node));
     let inside = ctx.frame(area, &title, "last minute");
+    let is_measuring = |node: &Node| node.is_running() && node.lacks_rates;
+    if node.map_or_else(|| !snapshot.nodes.is_empty() && snapshot.nodes.iter().all(is_measuring), is_measuring) {
+        return ctx.placeholder(inside, "not measured yet");
+    }
+
     let samples = node.map_or(&snapshot.traffic, |node| &node.traffic);
     let rates = |bytes: fn(&TrafficSample) -> u64| samples[samples.len().saturating_sub(SECONDS)..].iter().map(bytes).collect();
     let [down, up] = ctx.glyphs.set.choose(["▼", "▲"], ["v", "^"]);

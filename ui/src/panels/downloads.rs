@@ -69,7 +69,7 @@ fn put_blocks(writer: &mut LineWriter<'_>, theme: &Theme, node: &Node, first: u6
 /// Draws all blocks of the synchronization in one row, and those above the tip enlarged below it.
 pub(crate) fn map(ctx: &mut RenderContext<'_>, area: Rect, node: &Node) {
     let (theme, sync) = (ctx.theme, &node.sync);
-    let rate = (sync.blocks_per_second > 0.0).then(|| format!("{} blocks/s", format::decimal(sync.blocks_per_second)));
+    let rate = sync.speed().map(|speed| format!("{} blocks/s", format::decimal(speed)));
     let note = ctx.join([rate, sync.eta.map(|eta| format!("{} left", format::duration(eta)))]);
     let inside = ctx.frame(area, &ctx.title_of("Download", node), &note);
     let (inside, legend) = layout::bottom(inside, u16::from(inside.height > 1));
@@ -185,7 +185,8 @@ pub(crate) fn peer_cells<'a>(node: &'a Node) -> impl Fn(&RenderContext<'_>, &'a 
             Column::number(1, "window", when_downloading(8)).cell(format!("{requested}/{window}"), theme.text),
             Column::number(4, "", when_downloading(9)).bar(requested.into(), window.into(), color),
             Column::number(2, "blocks", 8).cell(format::count(peer.received_blocks), theme.text),
-            Column::number(2, "blocks/s", when_downloading(10)).cell(format::decimal(peer.blocks_per_second), theme.text),
+            Column::number(2, "blocks/s", when_downloading(10))
+                .cell(peer.speed().map(format::decimal).unwrap_or_default(), theme.text),
             Column::number(3, "ping", format::MILLIS_WIDTH + 2).cell(ping, ping_style),
             Column::text(5, "  last request", 23).cell(item(&peer.last_request), theme.text),
             Column::text(6, "  last received", 25).cell(item(&peer.last_received), theme.text),

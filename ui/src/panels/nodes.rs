@@ -2,7 +2,7 @@
 
 use super::peer_details::reputation_style;
 use super::relays::contains;
-use super::{track_record, values};
+use super::{bandwidth, track_record, values};
 use crate::canvas::layout::{self, Size};
 use crate::canvas::line_writer::width;
 use crate::state::{Condition, Hit, RenderContext, UiState, state_word};
@@ -126,8 +126,8 @@ fn cells<'a>(nodes: &'a [Node]) -> impl Fn(&RenderContext<'_>, Row<'a>) -> [Cell
             Column::number(2, "hostile", if has_adversaries { 8 } else { 0 })
                 .cell(unless_zero(hostile, hostile.to_string()), theme.bad),
             reputation.map_or(reputations.cell("", numbers), |value| reputations.centered(value, reputation_style(theme, value))),
-            Column::number(4, "in/s", rates).cell(running(format::bytes(node.rate().0)), numbers),
-            Column::number(4, "out/s", rates).cell(running(format::bytes(node.rate().1)), numbers),
+            Column::number(4, "in/s", rates).cell(running(bandwidth::rate(node, node.rate().0)), numbers),
+            Column::number(4, "out/s", rates).cell(running(bandwidth::rate(node, node.rate().1)), numbers),
             Column::text(5, "  last minute", (table::SPARKLINE + 3) * unwatched).sparkline(
                 last_minute(node).collect(),
                 peak,

@@ -1,6 +1,7 @@
 //! The table of a node's peers.
 
 use super::absent_peers;
+use super::bandwidth;
 use super::peer_details;
 use super::relays::contains;
 use crate::canvas::layout::{self, Size};
@@ -158,8 +159,8 @@ fn cells<'a>(node: &'a Node, is_short: bool) -> impl Fn(&RenderContext<'_>, &'a 
             Column::number(0, "ping", format::MILLIS_WIDTH + 2).cell(ping, ping_style),
             Column::number(0, "reputation", MIN_REPUTATION)
                 .centered(peer.reputation, peer_details::reputation_style(theme, peer.reputation)),
-            Column::number(1, "in/s", rates).cell(format::bytes(peer.rate.0), theme.text),
-            Column::number(1, "out/s", rates).cell(format::bytes(peer.rate.1), theme.text),
+            Column::number(1, "in/s", rates).cell(bandwidth::rate(node, peer.rate.0), theme.text),
+            Column::number(1, "out/s", rates).cell(bandwidth::rate(node, peer.rate.1), theme.text),
             if is_displaced {
                 last_minute.cell(remark.clone(), remark_style)
             } else {

@@ -72,7 +72,7 @@ fn cells<'a>(nodes: &'a [Node]) -> impl Fn(&RenderContext<'_>, &'a Node) -> [Cel
             Column::number(3, "target", heights).cell(when_syncing(format::exact(sync.target.max(node.height))), style),
             Column::number(0, "sync", 6).cell(percent.map(|percent| format!("{percent}%")).unwrap_or_default(), theme.text),
             Column::number(1, "", 11).bar(percent.unwrap_or(0) as f64, 100.0, bar_style),
-            Column::number(5, "blocks/s", 9).cell(when_syncing(format::decimal(sync.blocks_per_second)), style),
+            Column::number(5, "blocks/s", 9).cell(when_syncing(sync.speed().map(format::decimal).unwrap_or_default()), style),
             Column::number(4, "ETA", format::DURATION_WIDTH + 1).cell(sync.eta.map(format::duration).unwrap_or_default(), style),
             Column::text(7, "  headers from", 15).cell(format!("  {}", sync.from.as_deref().unwrap_or_default()), style),
         ]

@@ -291,7 +291,7 @@ fn draw_progress(ctx: &mut RenderContext<'_>, area: Rect, node: &model::Node) {
         vec![format!("  {percent}%"), format!("  {} of {}", node.height, sync.target.max(node.height.saturating_add(node.lag)))];
     if is_syncing(node) && sync.stalled_since.is_none() {
         parts.push(sync.eta.map_or_else(|| "  no ETA yet".to_owned(), |eta| format!("  ETA {}", format::duration(eta))));
-        parts.push(format!("  {} blocks/s", format::decimal(sync.blocks_per_second)));
+        parts.extend(sync.speed().map(|speed| format!("  {} blocks/s", format::decimal(speed))));
     }
     let room = usize::from(area.width).saturating_sub(2);
     let columns = |parts: &[String]| room.saturating_sub(parts.iter().map(String::len).sum());

@@ -135,9 +135,12 @@ pub(super) fn syncing(snapshot: &Snapshot, problems: &mut Vec<Problem>) {
                 report_with_keys(problems, ProblemKind::SyncStalled, Severity::Warning, subject, text, &in_peers("its peers"));
             }
             SyncStatus::Downloading if node.state == NodeState::Syncing => {
-                let speed = format::decimal(node.sync.blocks_per_second);
-                let eta = node.sync.eta.map_or_else(|| "no ETA yet".to_owned(), |eta| format!("ETA {}", format::duration(eta)));
-                let text = format!("{name} syncing{from}: {missing} missing, {speed}/s, {eta}");
+                let speed = match (node.sync.speed().map(format::decimal), node.sync.eta) {
+                    (Some(speed), Some(eta)) => format!("{speed}/s, ETA {}", format::duration(eta)),
+                    (Some(speed), None) => format!("{speed}/s, no ETA yet"),
+                    (None, _) => "speed not known yet".to_owned(),
+                };
+                let text = format!("{name} syncing{from}: {missing} missing, {speed}");
                 report(problems, ProblemKind::Syncing, Severity::Notice, subject, text);
             }
             _ => {}

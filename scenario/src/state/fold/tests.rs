@@ -141,9 +141,7 @@ fn synchronization_has_a_rate_and_an_eta() {
     let eta = sync.eta.unwrap().as_secs_f64();
     assert!((eta - 6.0).abs() < 0.3, "{eta}");
     assert_eq!(snapshot.nodes[0].lag, 600, "the height of its peers counts for a single node");
-    // Without progress the rate falls.
-    let snapshot = run.snapshot(12_000);
-    assert!(snapshot.nodes[0].sync.blocks_per_second < 40.0);
+    assert_eq!(run.snapshot(12_000).nodes[0].sync.speed(), None, "the next block is overdue");
     assert_eq!(run.snapshot(60_000).nodes[0].sync.eta, None);
 }
 
@@ -156,6 +154,28 @@ fn steps_of_a_synchronization_have_one_time_together() {
         run.sync(second * 1_000, 0, phase, 0, 9_000);
         assert_eq!(run.snapshot(second * 1_000).nodes[0].sync.since, Duration::from_secs(since), "{phase:?}");
     }
+}
+
+#[test]
+fn unknown_speed_is_not_called_zero() {
+    let mut run = Run::new(1);
+    run.connect_end(0, 0, id(9), 1, Direction::Outbound);
+    run.sync(0, 0, SyncPhase::Blocks, 0, 9_000);
+    let snapshot = run.snapshot(1_000);
+    let texts: Vec<&str> = snapshot.problems.iter().map(|problem| problem.text.as_str()).collect();
+    assert!(texts.iter().any(|text| text.ends_with("blocks missing, speed not known yet")), "{texts:?}");
+}
+
+#[test]
+fn traffic_of_a_long_gap_is_not_a_rate() {
+    let mut run = Run::new(1);
+    run.connect_end(0, 0, id(9), 1, Direction::Outbound);
+    let mut rate_after = |second: u64| {
+        run.traffic(second * 1_000, 0, &[(1, second * 700)]);
+        let snapshot = run.snapshot(second * 1_000);
+        (!snapshot.nodes[0].lacks_rates).then(|| snapshot.nodes[0].rate().0)
+    };
+    assert_eq!([600, 601, 603, 900, 901].map(&mut rate_after), [None, Some(700), Some(700), None, Some(700)]);
 }
 
 #[test]

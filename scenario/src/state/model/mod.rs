@@ -264,6 +264,8 @@ pub struct Node {
     pub bans: Vec<Ban>,
     /// One sample a second, oldest first, at most 120. The last one is the sum of the rates of the peers.
     pub traffic: Vec<TrafficSample>,
+    /// Its rates of traffic and those of its peers are unknown, because they take two readings of its counters.
+    pub lacks_rates: bool,
     /// The last blocks of its main chain, newest first, at most 32.
     pub blocks: Vec<BlockLine>,
     /// Size of the address book.
@@ -346,6 +348,7 @@ pub struct Sync {
     pub downloaded: u64,
     /// Blocks validated since synchronization began.
     pub validated: u64,
+    /// 0 if the speed is unknown; see [`Sync::speed`].
     pub blocks_per_second: f64,
     /// Estimated time until the target is reached.
     pub eta: Option<Duration>,
@@ -363,6 +366,13 @@ pub struct Sync {
     pub stalled_since: Option<Duration>,
     /// Why it cannot follow most of its peers.
     pub obstacle: Option<Obstacle>,
+}
+
+impl Sync {
+    /// Blocks per second; `None` until two batches have arrived, and while none arrive.
+    pub fn speed(&self) -> Option<f64> {
+        (self.blocks_per_second > 0.0).then_some(self.blocks_per_second)
+    }
 }
 
 /// Blocks of successive heights in the same state.

@@ -47,6 +47,7 @@ pub struct Peer {
     pub requested_blocks: (u32, u32),
     /// Blocks received from the peer since the connection was made.
     pub received_blocks: u64,
+    /// 0 if the speed is unknown; see [`Peer::speed`].
     pub blocks_per_second: f64,
     /// The last request sent to the peer, such as `block 12010`.
     pub last_request: Option<String>,
@@ -92,6 +93,13 @@ pub struct Peer {
     pub message_rate: u64,
     /// When its reported height last rose by so many blocks that it must have downloaded them.
     pub downloaded_at: Option<Duration>,
+}
+
+impl Peer {
+    /// Blocks per second from it; `None` until two batches have arrived, and while none arrive.
+    pub fn speed(&self) -> Option<f64> {
+        (self.blocks_per_second > 0.0).then_some(self.blocks_per_second)
+    }
 }
 
 /// Messages that wait for a peer.

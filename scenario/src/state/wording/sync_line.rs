@@ -36,10 +36,10 @@ impl SyncLine<'_> {
     pub(super) fn details(&self, now: RunTime) -> String {
         let mut text = format!("{}%", self.percent());
         if matches!(self.phase, SyncPhase::Blocks | SyncPhase::Validating)
+            && let Some(rate) = self.progress.rate(now)
             && let Some(left) = self.progress.eta(now, self.target.saturating_sub(self.height))
         {
             let left = format_duration(Duration::from_secs(left.as_secs().max(1)));
-            let rate = self.progress.rate(now);
             let decimals = usize::from(rate < 10.0);
             text.push_str(&format!(", {rate:.decimals$} blocks/s, {left} left"));
         }
@@ -103,6 +103,22 @@ mod tests {
         assert_eq!(status(SyncPhase::Blocks, &progress).details(at(12)), "25%");
         progress.update(at(13), 5_500);
         assert!(progress.eta(at(13), 100).is_some());
+    }
+
+    #[test]
+    fn batches_have_a_steady_speed() {
+        let mut progress = Progress::new(at(0), 0);
+        for second in 1..=30 {
+            // A batch of 15 blocks every three seconds, and reports without news in between.
+            let height = second / 3 * 15;
+            if second % 3 == 0 {
+                progress.update(at(second), height - 14);
+            }
+            progress.update(at(second), height);
+
+            let rate = progress.rate(at(second) + Duration::from_millis(900));
+            assert_eq!(rate.map(f64::round), (second >= 6).then_some(5.0), "after {second} s");
+        }
     }
 
     #[test]

@@ -52,6 +52,8 @@ pub(in super::super) enum Situation {
     SimultaneousDials,
     /// The last node is cut off, and is killed with payments that only it has.
     LostPayments,
+    /// `n1` downloads so slowly that its batches of blocks are seconds apart.
+    SteadyDownload,
 }
 
 impl Situation {
@@ -74,6 +76,7 @@ impl Situation {
             Self::CrashLoop => &[Restarts],
             Self::PaymentFlood => &[Payment, NextBlock],
             Self::OldPeers => &[HeightBound],
+            Self::SteadyDownload => &[SteadySpeed, Rate],
             Self::Liars => &[Ready, UnprovenHeight],
             Self::SimultaneousDials => &[Handover, Arrival, Departure, DepartureListed, StartsAndEnds, Repeats],
             Self::LostPayments => &[Waiting, TrafficTotals, ReorgTotals, StageFigure, Curve],
@@ -88,6 +91,11 @@ impl Situation {
                 preset.chain.blocks = PRELOADED;
                 preset.chain.nodes = Selection::of_nodes([0]);
                 preset.sync.bandwidth = Some(4_000);
+            }
+            Self::SteadyDownload => {
+                preset.chain.blocks = PRELOADED;
+                preset.chain.nodes = Selection::of_nodes([0]);
+                preset.sync.bandwidth = Some(1_000);
             }
             Self::PaymentFlood => {
                 preset.chain.max_transactions = 20;
@@ -131,6 +139,10 @@ pub(super) fn generate(seed: u64) -> Scenario {
         Situation::FortyNodes => Scenario { duration: 15 * SECOND, transactions_per_second: 1, ..network(calm, 40, rng) },
         Situation::StillChain => Scenario { miners: Vec::new(), adversaries: Vec::new(), ..random },
         Situation::Download | Situation::PrunedSource => download(calm, None, rng),
+        Situation::SteadyDownload => {
+            let links = LinkConditions::default();
+            Scenario { miners: Vec::new(), transactions_per_second: 0, duration: 5 * SECOND, links, ..network(calm, 2, rng) }
+        }
         Situation::FrozenSource => download(calm, Some(Fault::Pause(first())), rng),
         Situation::DeadSource => download(calm, Some(Fault::Kill(first())), rng),
         Situation::SlowClock | Situation::FastClock => {

@@ -26,6 +26,8 @@ pub(super) struct View {
     pub only: Option<u32>,
     /// The journal of that node.
     pub journal: Vec<Incident>,
+    /// What a watcher that has just attached showed before the history arrived.
+    pub while_attaching: Option<Arc<Snapshot>>,
 }
 
 pub(super) struct Views {
@@ -39,6 +41,7 @@ pub(super) struct Views {
     watcher: Option<RunState>,
     is_attached: bool,
     watch_from: Time,
+    while_attaching: Option<Arc<Snapshot>>,
 }
 
 impl Views {
@@ -51,6 +54,7 @@ impl Views {
             watcher: None,
             is_attached: false,
             watch_from,
+            while_attaching: None,
         }
     }
 
@@ -111,6 +115,7 @@ impl Views {
         for record in self.current.lines() {
             watcher.update(record);
         }
+        self.while_attaching = Some(watcher.snapshot(now));
         watcher.apply(now, &RunEvent::History { node: 0, history: serde_json::from_str(history.get()).unwrap() });
         self.is_attached = true;
     }
@@ -128,14 +133,15 @@ impl Views {
         if is_awake(WATCHED)
             && let Some(watcher) = &mut self.watcher
         {
-            views.push(view(Viewer::Watcher, watcher, Some(WATCHED), now));
+            let while_attaching = self.while_attaching.take();
+            views.push(View { while_attaching, ..view(Viewer::Watcher, watcher, Some(WATCHED), now) });
         }
         views
     }
 }
 
 fn view(viewer: Viewer, state: &mut RunState, only: Option<u32>, now: Time) -> View {
-    View { viewer, snapshot: state.snapshot(now), only, journal: state.journal(0).to_vec() }
+    View { viewer, snapshot: state.snapshot(now), only, journal: state.journal(0).to_vec(), while_attaching: None }
 }
 
 fn single_state(kind: RunKind, node: u32, start: Time) -> RunState {

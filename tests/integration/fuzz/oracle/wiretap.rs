@@ -53,6 +53,8 @@ pub(super) struct Wire {
     pub kinds: BTreeMap<&'static str, (u64, u64)>,
     /// When each message arrived.
     pub arrivals: Vec<Time>,
+    /// The bytes of each of those.
+    pub sizes: Vec<u64>,
     /// The nonce and the time of the ping that has no answer yet.
     pub ping: Option<(u64, Time)>,
     /// When the last answered ping was sent, and how long it took.
@@ -252,6 +254,7 @@ impl Wire {
         self.count(bytes);
         self.last_input = now;
         self.arrivals.push(now);
+        self.sizes.push(bytes as u64);
         self.kind(message).0 += bytes as u64;
         match message {
             Message::Pong { nonce, .. } | Message::TipPong { nonce, .. } => {

@@ -15,7 +15,7 @@ const LABEL: usize = 11;
 
 pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, node: &Node) {
     let (theme, sync) = (ctx.theme, &node.sync);
-    let rate = (sync.blocks_per_second > 0.0).then(|| format!("{} blocks/s", format::decimal(sync.blocks_per_second)));
+    let rate = sync.speed().map(|speed| format!("{} blocks/s", format::decimal(speed)));
     let note = ctx.join([rate, sync.eta.map(|eta| format!("{} left", format::duration(eta)))]);
     let inside = frame(ctx, area, &format!("Chain of {}", node.name), &note);
     if !node.is_running() {

@@ -26,7 +26,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use serde_json::value::RawValue;
 
-/// A new `Option` keeps the version. Any other change to the saved fields needs a new one, and an upgrade from this one.
+/// Adding or removing an `Option` keeps the version. Any other change to the saved fields needs a new one, and an upgrade from this one.
 const VERSION: u64 = 2;
 
 /// The state of a single node.
@@ -109,13 +109,11 @@ impl Fold {
             journal.note_answer(now);
         }
 
-        let at = self.run_time(now);
         let Some(node) = self.nodes.get_mut(&index) else { return };
         match history {
             Some(history) if history.node.lifecycle.id() == node.lifecycle.id() => self.restore(now, index, history, is_single),
             _ => {
                 node.lifecycle.forget_past();
-                node.traffic.forget_past(at);
                 self.log.sort();
             }
         }

@@ -126,7 +126,7 @@ fn download(old: &Value) -> Value {
 }
 
 fn progress(old: &Value) -> Value {
-    with(old, json!({ "last": timed_pair(&old["last"]), "advanced": timed_pair(&old["advanced"]) }))
+    with(old, json!({ "last": timed_pair(&old["last"]) }))
 }
 
 fn link_traffic(old: &Value) -> Value {

@@ -1,4 +1,7 @@
 //! The traffic of one node, from the counters that it reports every second.
+//!
+//! A rate takes two readings that are at most [`RATE_SECONDS`] apart. The start of the node counts as one, with all counters at zero.
+//! Any other reading, such as the first one that a watcher gets, only sets the base for the next.
 
 use super::rates::{Losses, Packets, RecentCounts, sum_traffic};
 use super::totals::TrafficTotals;
@@ -26,7 +29,7 @@ pub(crate) struct Traffic {
     /// The end of the last second whose traffic is known; `None` before the node started.
     measured_until: Option<RunTime>,
     last_report: Option<RunTime>,
-    /// Measured seconds since the node started, at most [`RATE_SECONDS`].
+    /// Measured seconds since the node started or the rates began anew, at most [`RATE_SECONDS`].
     seconds: u32,
     /// Seconds since the last sample of [`Peer::rate_history`] began.
     sampled_seconds: usize,
@@ -68,8 +71,13 @@ impl Traffic {
                 }
             }
             Event::TrafficStats { peers, duplicates, messages, peer_bandwidth, .. } => {
+                let has_base = self.has_recent_reading(at);
                 self.count_bytes(at, peers, totals);
                 self.count_messages(messages, totals);
+                if !has_base {
+                    self.begin_rates_anew();
+                }
+                self.last_report = Some(at);
                 increase(&mut totals.duplicates, duplicates.saturating_sub(self.duplicates));
                 self.duplicates = *duplicates;
                 self.peer_bandwidth = *peer_bandwidth;
@@ -90,6 +98,14 @@ impl Traffic {
         }
     }
 
+    fn has_recent_reading(&self, now: RunTime) -> bool {
+        let gap = match self.last_report {
+            Some(last) => now.since(last),
+            None => Duration::from_secs(self.seconds.into()).saturating_add(self.unmeasured(now)),
+        };
+        gap <= Duration::from_secs(RATE_SECONDS as u64)
+    }
+
     fn count_bytes(&mut self, at: RunTime, peers: &[PeerTraffic], totals: &mut TrafficTotals) {
         // A report that is late or follows a lost one contains the traffic of several seconds.
         let seconds = self.unmeasured(at).saturating_add(Duration::from_millis(500)).as_secs();
@@ -104,7 +120,6 @@ impl Traffic {
         self.end_second();
 
         self.measured_until = Some(at);
-        self.last_report = Some(at);
     }
 
     fn count_messages(&mut self, kinds: &[KindCount], totals: &mut TrafficTotals) {
@@ -175,9 +190,11 @@ impl Traffic {
         self.received.clear();
     }
 
-    /// The first counters that a watcher sees have grown since the node started, and say nothing about the last seconds.
-    pub(crate) fn forget_past(&mut self, now: RunTime) {
-        self.samples.clear();
+    /// Takes back the second that has just been counted, because nobody knows when its traffic has flowed.
+    fn begin_rates_anew(&mut self) {
+        // Before a first reading, the seconds without traffic were never measured either.
+        let is_first = self.last_report.is_none();
+        self.samples.truncate(if is_first { 0 } else { self.samples.len().saturating_sub(1) });
         for link in self.links.values_mut() {
             link.recent = Default::default();
             link.rate = TrafficSample::default();
@@ -186,7 +203,6 @@ impl Traffic {
         for (_, recent) in &mut self.received {
             *recent = RecentCounts::default();
         }
-        self.measured_until = Some(self.last_report.unwrap_or(now));
         self.seconds = 0;
     }
 
@@ -215,6 +231,7 @@ impl Traffic {
     /// `node` already has its peers.
     pub(crate) fn fill(&self, node: &mut Node) {
         node.peer_bandwidth = self.peer_bandwidth;
+        node.lacks_rates = self.last_report.is_none() || self.seconds == 0;
         node.traffic.clone_from(&self.samples);
         // Without the traffic of peers that have disconnected since.
         if let Some(last) = node.traffic.last_mut() {

@@ -240,14 +240,12 @@ impl SyncState {
     }
 
     /// Blocks per second. The tip stands still while another branch is downloaded, so the arriving blocks count then.
-    fn speed(&self, now: RunTime) -> f64 {
+    fn speed(&self, now: RunTime) -> Option<f64> {
         if self.validated > 0 {
             return self.progress.rate(now);
         }
-        self.downloads
-            .values()
-            .filter_map(|download| download.progress.as_ref())
-            .fold(0.0, |sum, progress| sum + progress.rate(now))
+        let rates = self.downloads.values().filter_map(|download| download.progress.as_ref()?.rate(now));
+        rates.reduce(|sum, rate| sum + rate)
     }
 
     /// `node` already has its state, its height, its failures and its peers.
@@ -284,7 +282,7 @@ impl SyncState {
 
         let is_moving = stalled_since.is_none() && node.sync_failure().is_none();
         if is_moving && is_downloading(self.phase) {
-            node.sync.blocks_per_second = self.speed(now);
+            node.sync.blocks_per_second = self.speed(now).unwrap_or(0.0);
             node.sync.eta = self.progress.eta(now, self.target.saturating_sub(node.height));
         }
 
@@ -293,7 +291,7 @@ impl SyncState {
             peer.requested_blocks = (download.requested, download.window);
             peer.received_blocks = download.received;
             if is_moving && let Some(progress) = &download.progress {
-                peer.blocks_per_second = progress.rate(now);
+                peer.blocks_per_second = progress.rate(now).unwrap_or(0.0);
             }
         }
     }

@@ -9,6 +9,7 @@ mod payments;
 mod peer_details;
 mod peers;
 mod problems;
+mod rates;
 mod sync;
 mod totals;
 
@@ -56,13 +57,18 @@ pub(super) enum Claim {
     Bans,
     Traffic,
     TrafficByKind,
+    Rate,
+    /// The same for a watcher that has a single reading so far.
+    FirstRate,
     Conversation,
     AddressBook,
+    LastSuccess,
     InSync,
     Ready,
     Alone,
     Downloading,
     Speed,
+    SteadySpeed,
     Downloaded,
     Stalled,
     CannotFollow,
@@ -100,6 +106,8 @@ impl Claim {
             Self::Restarts => &[Viewer::Watcher],
             Self::ListedBan => &[Viewer::Cluster, Viewer::Node],
             Self::Downloaded => &[Viewer::Node],
+            Self::FirstRate => &[Viewer::Watcher],
+            Self::SteadySpeed => &[Viewer::Cluster, Viewer::Node],
             // The watched node is the source of the downloads, and isn't always next to an adversary.
             Self::Speed | Self::Stalled | Self::Bans | Self::LowerPeerHeight => &[Viewer::Cluster, Viewer::Node],
             _ => &[Viewer::Cluster, Viewer::Node, Viewer::Watcher],
@@ -189,6 +197,7 @@ pub(super) fn check<'a>(view: &'a View, truth: &'a Truth<'a>, elapsed: Duration,
         if !truth.applied.paused.contains(&index) {
             peers::check(exam, subject);
             sync::check(exam, subject);
+            rates::check(exam, subject);
             payments::mempool(exam, subject);
             problems::faults_are_shown(exam, subject);
         }

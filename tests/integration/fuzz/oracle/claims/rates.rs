@@ -1,0 +1,99 @@
+//! Claims about rates, and about how long ago an address worked.
+
+use super::super::situations::Situation;
+use super::super::truth::Fact;
+use super::{Claim, Examination, SAMPLE, Subject};
+use rumormill_node::proto::{ConnectionId, Time};
+use rumormill_scenario::state::model::{DialState, Node, SyncStatus};
+use std::time::Duration;
+
+/// Rates of traffic are averages of this many seconds.
+const SECONDS: u32 = 5;
+/// By then, a steady download has delivered at least three batches.
+const WARM_UP: Duration = Duration::from_secs(7);
+/// The share by which a smoothed speed may differ from the mean, because the first batch has another size than the rest.
+const SMOOTHING_ERROR: f64 = 0.1;
+
+pub(super) fn check(exam: &mut Examination<'_>, subject: Subject<'_>) {
+    traffic(exam, Claim::Rate, subject.index, subject.shown);
+    let view = exam.view;
+    if let Some(snapshot) = &view.while_attaching {
+        traffic(exam, Claim::FirstRate, subject.index, &snapshot.nodes[0]);
+    }
+    steady_speed(exam, subject);
+    last_successes(exam, subject);
+}
+
+fn uptime(exam: &Examination<'_>, index: u32) -> Duration {
+    exam.truth.now().since(*exam.truth.tape(index).starts.last().unwrap())
+}
+
+fn traffic(exam: &mut Examination<'_>, claim: Claim, index: u32, shown: &Node) {
+    let truth = exam.truth;
+    let window = SECONDS * SAMPLE;
+    // After a start or a pause, the average covers fewer seconds.
+    if uptime(exam, index) <= window + SAMPLE || truth.held_within(Fact::Paused(index), window + SAMPLE) {
+        return;
+    }
+
+    // A single reading gives no rate, and the view has to admit that.
+    if shown.lacks_rates {
+        let is_true = claim == Claim::FirstRate && shown.rate() == (0, 0);
+        exam.expect(claim, is_true, || format!("n{index} has no rates, and shows {:?}", shown.rate()));
+        return;
+    }
+
+    let start = truth.ago(window);
+    for peer in &shown.peers {
+        let Some(wire) = truth.tape(index).run.wires.get(&ConnectionId(peer.connection)) else { continue };
+        let rate_from = |start: Time| {
+            let first = wire.arrivals.partition_point(|at| *at < start);
+            let bytes: u64 = wire.sizes[first..].iter().sum();
+            (bytes as f64 / f64::from(SECONDS)).round() as u64
+        };
+        // What arrived at the very moment of a reading may be on either side of it.
+        let real = rate_from(start + Duration::from_micros(1))..=rate_from(start);
+        exam.expect(claim, real.contains(&peer.rate.0), || {
+            format!("n{index} shows {} bytes a second from {} instead of {real:?}", peer.rate.0, peer.name)
+        });
+    }
+}
+
+/// A limited download arrives in batches. Its speed is the mean over whole batches, also in the pauses between them.
+fn steady_speed(exam: &mut Examination<'_>, Subject { index, shown, .. }: Subject<'_>) {
+    let truth = exam.truth;
+    if truth.scenario.situation != Situation::SteadyDownload || shown.sync_status() != SyncStatus::Downloading {
+        return;
+    }
+    let [first, .., last] = truth.tape(index).blocks[..] else { return };
+    if truth.now().since(first) < WARM_UP {
+        return;
+    }
+
+    let before_last_batch = truth.tape(index).blocks.partition_point(|at| *at + SAMPLE < last);
+    let real = before_last_batch as f64 / last.since(first).as_secs_f64();
+    let speed = shown.sync.blocks_per_second;
+    let is_true = (speed / real - 1.0).abs() <= SMOOTHING_ERROR && shown.sync.eta.is_some();
+    exam.expect(Claim::SteadySpeed, is_true, || format!("n{index} shows {speed} blocks/s instead of {real}"));
+}
+
+/// An address has worked for as long as the node there was a peer, whichever side had dialed.
+fn last_successes(exam: &mut Examination<'_>, Subject { index, shown, .. }: Subject<'_>) {
+    let truth = exam.truth;
+    let Some(book) = &shown.address_book else { return };
+    let passed = exam.view.snapshot.clock.elapsed.saturating_sub(book.at);
+
+    for other in 0..truth.scenario.nodes {
+        let was_peer_within = |time: Duration| truth.held_within(Fact::InTouch(index, other), time);
+        let whole_run = uptime(exam, index).saturating_sub(SAMPLE);
+        if !was_peer_within(whole_run) {
+            continue;
+        }
+
+        let address = truth.simulation.address_of(other as usize).to_string();
+        for entry in book.entries.iter().filter(|entry| entry.address == address && entry.state != DialState::Connected) {
+            let is_true = entry.last_success.is_some_and(|age| !was_peer_within((age + passed).saturating_sub(SAMPLE)));
+            exam.expect(Claim::LastSuccess, is_true, || format!("n{index} had n{other} as a peer later than {entry:?} says"));
+        }
+    }
+}
