@@ -38,6 +38,8 @@ pub(super) const NETWORKS: usize = 16;
 pub const DEBUG_LOG_LINES: usize = 400;
 /// Seconds over which all rates of traffic are averaged.
 pub const RATE_SECONDS: usize = 5;
+/// A reading of the counters that follows the last second's sooner than this is an extra one.
+pub(super) const EARLY_READING: Duration = Duration::from_millis(900);
 /// Samples of traffic, one a second.
 pub const TRAFFIC_SAMPLES: usize = 120;
 /// Samples of the traffic of each peer, one for every [`RATE_SECONDS`]: a minute.

@@ -179,6 +179,16 @@ fn traffic_of_a_long_gap_is_not_a_rate() {
 }
 
 #[test]
+fn extra_readings_do_not_lower_a_rate() {
+    let mut run = Run::new(1);
+    run.connect_end(0, 0, id(9), 1, Direction::Outbound);
+    for millis in (1..=10).flat_map(|second| [0, 0, 300, 600].map(|extra| second * 1_000 + extra)) {
+        run.traffic(millis, 0, &[(1, millis)]);
+        assert_eq!(run.snapshot(millis).nodes[0].rate().0, 1_000, "at {millis} ms");
+    }
+}
+
+#[test]
 fn slow_first_blocks_do_not_lower_the_rate_for_long() {
     let mut run = Run::new(1);
     run.sync(0, 0, SyncPhase::Blocks, 0, 9_000);

@@ -2,10 +2,12 @@
 //!
 //! A rate takes two readings that are at most [`RATE_SECONDS`] apart. The start of the node counts as one, with all counters at zero.
 //! Any other reading, such as the first one that a watcher gets, only sets the base for the next.
+//!
+//! A run also reads the counters between the seconds, as before a fault. Such a reading adds to the second that the next one completes.
 
 use super::rates::{Losses, Packets, RecentCounts, sum_traffic};
 use super::totals::TrafficTotals;
-use crate::state::limits::{KINDS, PEER_TRAFFIC_SAMPLES, RATE_SECONDS, STATS_GAP, TRAFFIC_SAMPLES};
+use crate::state::limits::{EARLY_READING, KINDS, PEER_TRAFFIC_SAMPLES, RATE_SECONDS, STATS_GAP, TRAFFIC_SAMPLES};
 use crate::state::model::{Node, Outbox, Peer, TrafficSample};
 use crate::state::topics::bounded::{increase, push_bounded};
 use crate::state::topics::context::Context;
@@ -107,19 +109,24 @@ impl Traffic {
     }
 
     fn count_bytes(&mut self, at: RunTime, peers: &[PeerTraffic], totals: &mut TrafficTotals) {
+        let unmeasured = self.unmeasured(at);
+        let completes_second = self.last_report.is_none() || unmeasured >= EARLY_READING;
         // A report that is late or follows a lost one contains the traffic of several seconds.
-        let seconds = self.unmeasured(at).saturating_add(Duration::from_millis(500)).as_secs();
+        let seconds = unmeasured.saturating_add(Duration::from_millis(500)).as_secs();
         self.skip_seconds(seconds.saturating_sub(1));
 
-        self.begin_second();
+        if completes_second || !unmeasured.is_zero() {
+            self.begin_second();
+        }
         for counters in peers {
             if let Some(link) = self.links.get_mut(&ConnectionId(counters.connection)) {
                 link.count(at, counters, totals);
             }
         }
-        self.end_second();
-
-        self.measured_until = Some(at);
+        if completes_second {
+            self.end_second();
+            self.measured_until = Some(at);
+        }
     }
 
     fn count_messages(&mut self, kinds: &[KindCount], totals: &mut TrafficTotals) {
@@ -141,6 +148,11 @@ impl Traffic {
     }
 
     fn begin_second(&mut self) {
+        // An early reading has begun it already.
+        if self.last_report > self.measured_until {
+            return;
+        }
+
         self.seconds = self.seconds.saturating_add(1).min(RATE_SECONDS as u32);
         for recent in self.links.values_mut().flat_map(|link| &mut link.recent) {
             recent.begin_second();
@@ -168,11 +180,12 @@ impl Traffic {
 
     /// Adds seconds without traffic, so that a node that is down does not keep its last rates.
     fn skip_seconds(&mut self, seconds: u64) {
+        let end = self.measured_until.map(|until| until + Duration::from_secs(seconds));
         for _ in 0..seconds.min(TRAFFIC_SAMPLES as u64) {
             self.begin_second();
             self.end_second();
+            self.measured_until = end;
         }
-        self.measured_until = self.measured_until.map(|until| until + Duration::from_secs(seconds));
     }
 
     pub(crate) fn tick(&mut self, now: RunTime) {
