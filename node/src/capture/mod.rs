@@ -169,6 +169,11 @@ impl Capture {
     }
 
     fn open(&mut self, now: Time, connection: ConnectionId, peer: NodeId, address: SocketAddr, direction: Direction) {
+        // It has opened while the node was paused.
+        if self.open.contains_key(&connection) {
+            return;
+        }
+
         let mut log = ConnectionLog::new(connection, peer, address);
         if self.covers(peer) {
             let note = Note::Opened { direction, address, transport: self.transport.map(str::to_owned) };

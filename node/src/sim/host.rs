@@ -242,6 +242,10 @@ impl Host {
 
     fn handle(&mut self, input: Input, cx: &mut Context<'_>) {
         if self.paused_since.is_some() {
+            // Frames are captured when they arrive, so the log of their connection can't wait for the node.
+            if let (Some(capture), Input::Connected { .. }) = (&mut self.capture, &input) {
+                capture.on_input(cx.now, &input);
+            }
             return self.backlog.push(input);
         }
         let Some(node) = &mut self.node else { return };
