@@ -48,10 +48,11 @@ fn next(kind: Option<ProblemKind>) -> Option<ProblemKind> {
         Some(ExpectationMissed(_)) => PaymentReversed(Default::default()),
         Some(PaymentReversed(_)) => CannotFollow,
         Some(CannotFollow) => PeerNotFollowed,
-        Some(PeerNotFollowed) => ClockDiffers,
+        Some(PeerNotFollowed) => LinkDropping(Default::default()),
+        Some(LinkDropping(_)) => ClockDiffers,
         // No preset can make a node lie about its height, and only real nodes report silent peers and floods. So the oracle
-        // checks `UnprovenHeight`, `PeerSilent` and `PeerFlooding`.
-        Some(ClockDiffers | UnprovenHeight | PeerSilent | PeerFlooding) => return None,
+        // checks `UnprovenHeight`, `PeerSilent` and `PeerFlooding`. Only RPC pauses a download.
+        Some(ClockDiffers | UnprovenHeight | PeerSilent | PeerFlooding | SyncPaused) => return None,
     })
 }
 
@@ -174,7 +175,11 @@ fn case(kind: &ProblemKind) -> Case {
             topology = { kind = "ring" }
             timeline = [{ at = "10s", fault = { clock_skew = "3m", nodes = "n0", for = "20s" } }]"#,
         ),
-        ProblemKind::Unstored | ProblemKind::UnprovenHeight | ProblemKind::PeerSilent | ProblemKind::PeerFlooding => {
+        ProblemKind::Unstored
+        | ProblemKind::UnprovenHeight
+        | ProblemKind::PeerSilent
+        | ProblemKind::PeerFlooding
+        | ProblemKind::SyncPaused => {
             unreachable!("`next` omits it")
         }
         ProblemKind::Failure(_) => ends(
@@ -205,6 +210,13 @@ fn case(kind: &ProblemKind) -> Case {
             nodes = { count = 3, mining = { nodes = "n0", block_time = "10s" } }
             topology = { kind = "ring" }
             timeline = [{ at = "10s", fault = { latency = "1200ms", for = "20s" } }]"#,
+        ),
+        ProblemKind::LinkDropping(_) => ends(
+            r#"
+            duration = "5m"
+            nodes = { count = 3, mining = { nodes = "all", block_time = "5s" } }
+            topology = { kind = "ring" }
+            timeline = [{ at = "5s", fault = { loss = "45%", for = "3m" } }]"#,
         ),
         // A verdict is final, so the problem remains.
         ProblemKind::ExpectationMissed(_) => Case {

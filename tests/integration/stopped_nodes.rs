@@ -110,7 +110,7 @@ fn watch_shows_what_happened_before_it_began() {
     signal(&dee, Signal::STOP);
 
     let mut terminal = watch(home);
-    terminal.expect("", "ben is down, dee does not answer");
+    terminal.expect("", "ben is down, dee gives no answer");
     assert!(!terminal.screen.screen().contents().contains("cyd"));
     terminal.expect("E\r", "[8 Logs]");
     terminal.expect("", "started as");

@@ -180,3 +180,10 @@ pub(super) const FAILURES: usize = 64;
 pub const CONVERSATION_LINES: usize = 1_500;
 /// Conversations of a stage that a run keeps, the latest ones.
 pub const CONVERSATIONS: usize = 16;
+
+/// Time for which a node's broken connections are remembered.
+pub(super) const BREAKS_WINDOW: Duration = Duration::from_secs(300);
+/// Those of each node: several for each of its peers.
+pub(super) const BREAKS: usize = 64;
+/// A watched node reports every second, and its watcher gives up on it after 3.5 s. A longer gap means that the watcher itself was away.
+pub(super) const REPORT_GAP: Duration = Duration::from_secs(5);

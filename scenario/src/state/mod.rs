@@ -24,7 +24,7 @@
 //! | `records` | What comes in, and its queue |
 //! | `topics` | The private core. Each topic owns its data, how events change it, and its saved form |
 //! | `fold` | Routes events to the topics, fills snapshots, and saves and restores the history for a watcher |
-//! | [`diagnosis`] | Finds and explains the problems in a snapshot |
+//! | [`diagnosis`] | Finds and explains the problems in a snapshot, and ranks the conditions of its nodes and links |
 //! | `wording` | Puts events into words: log lines, incidents, notes and [`Lines`] |
 //! | `run_state` | [`RunState`], which calls the others in order |
 //!

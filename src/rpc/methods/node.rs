@@ -7,7 +7,7 @@ use rumormill_node::chain::AccountId;
 use rumormill_node::net::{NodeClient, node_time};
 use rumormill_node::proto::{Command, Event, Mining, State};
 use rumormill_scenario::limits::{DEFAULT_FEE, MAX_TRIES};
-use rumormill_scenario::state::diagnosis;
+use rumormill_scenario::state::diagnosis::{self, Assessment};
 use rumormill_scenario::state::model::{Node, Severity, Snapshot, SyncPhase};
 use rumormill_scenario::values::format;
 use schemars::JsonSchema;
@@ -51,9 +51,13 @@ struct NodeSummary {
     peers: usize,
     /// Where it listens for peers.
     address: String,
+    /// What matters most about it, in the word of the dashboard, such as `in sync`, `alone` or `bad links`.
+    condition: &'static str,
 }
 
 async fn list(call: Call<NoParameters>) -> Result<Vec<NodeSummary>, RpcError> {
+    let snapshot = call.server.run.snapshot();
+    let assessment = Assessment::new(&snapshot);
     let line = |node: &Node| NodeSummary {
         name: node.stable_name().to_owned(),
         id: node.id.clone(),
@@ -61,8 +65,9 @@ async fn list(call: Call<NoParameters>) -> Result<Vec<NodeSummary>, RpcError> {
         height: node.height,
         peers: ready_peers(node),
         address: node.address.clone(),
+        condition: assessment.condition(node).word(),
     };
-    Ok(call.server.run.snapshot().nodes.iter().map(line).collect())
+    Ok(snapshot.nodes.iter().map(line).collect())
 }
 
 fn ready_peers(node: &Node) -> usize {
@@ -128,6 +133,9 @@ pub struct NodeStatus {
     /// Height of the last block that a custom protocol has made final, if there is one.
     #[serde(default)]
     pub final_height: Option<u64>,
+    /// What matters most about it, in the word of the dashboard, such as `in sync`, `alone` or `bad links`.
+    #[serde(default)]
+    pub condition: Option<String>,
 }
 
 /// Synchronization of the chain.
@@ -205,6 +213,7 @@ fn node_status(snapshot: &Snapshot, node: &Node) -> NodeStatus {
         agent: concat!("rumormill/", env!("CARGO_PKG_VERSION")).to_owned(),
         address: node.address.clone(),
         final_height: node.final_height,
+        condition: Some(Assessment::new(snapshot).condition(node).word().to_owned()),
         reachability: Some(node.reachability.name().to_owned()),
         external_address: node.reachability.address().map(|address| address.to_string()),
         punched_peers: node.peers.iter().filter(|peer| peer.is_ready && peer.is_punched).count(),

@@ -54,9 +54,11 @@ impl App {
             }
             last.is_asking = self.popup.is_some();
         }
-        let (status, problem) = (&self.ui.summary.status, self.ui.snapshot.problems.first());
+        let (status, problem) = (self.ui.summary.assessment.status(), self.ui.snapshot.problems.first());
         let problem = problem.filter(|problem| problem.severity > Severity::Notice);
-        let topic = (status.topic(), problem.map(|problem| problem.kind.clone()));
+        // Its numbers change with each block.
+        let words = status.text.replace(|character: char| character.is_ascii_digit() || character == ',', "");
+        let topic = (words, problem.map(|problem| problem.kind.clone()));
         if last.topic.replace(topic.clone()).is_some_and(|before| before != topic) {
             parts.push(status.text.clone());
             parts.extend(problem.map(|problem| problem.text.clone()));

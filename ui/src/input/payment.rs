@@ -50,7 +50,7 @@ fn find_account(text: &str, ui: &UiState) -> Option<Receiver> {
 /// Pays, or first asks if that may be a mistake.
 pub(super) fn pay(ui: &UiState, node: u32, name: &str, amount: u64, fee: u64) -> Result<Outcome, String> {
     let Receiver { account, is_claim } = find_receiver(name, ui).ok_or_else(|| unknown_receiver(ui, name))?;
-    if let Some(payer) = ui.snapshot.node(node).filter(|payer| payer.balance < amount.saturating_add(fee)) {
+    if let Some(payer) = ui.snapshot.node(node).filter(|payer| payer.is_running() && payer.balance < amount.saturating_add(fee)) {
         let [balance, amount, fee] = [payer.balance, amount, fee].map(format::coins);
         return Err(format!("{} has {balance} coins, and needs {amount} and the fee of {fee}", payer.name));
     }

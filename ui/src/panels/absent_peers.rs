@@ -3,12 +3,12 @@
 use super::peer_table::name_columns;
 use crate::canvas::layout;
 use crate::keys::{Action, Requires};
-use crate::state::RenderContext;
 use crate::state::peer_rows::{PeerRow, Standing};
+use crate::state::{Condition, RenderContext};
 use crate::widgets::list::rows;
 use ratatui::layout::Rect;
 use ratatui::style::Style;
-use rumormill_scenario::state::model::{Absence, EndedBy, Node, NodeState, RunKind};
+use rumormill_scenario::state::model::{Absence, EndedBy, Node};
 use rumormill_scenario::values::format;
 use rumormill_scenario::values::shell;
 use std::net::{Ipv4Addr, SocketAddr};
@@ -31,8 +31,7 @@ pub(super) fn draw_advice(ctx: &mut RenderContext<'_>, area: Rect, node: &Node, 
 
 /// Ways to get a peer, each with what the user has to type.
 fn advice(ctx: &RenderContext<'_>, node: &Node) -> Vec<(&'static str, String)> {
-    let is_awaited = node.state == NodeState::Starting && ctx.snapshot.kind == RunKind::Watch;
-    if is_awaited || node.is_silent {
+    if matches!(ctx.condition(node), Condition::Connecting | Condition::NoAnswer) {
         return vec![("The node has not answered.", String::new())];
     }
     if !node.is_running() {

@@ -18,7 +18,7 @@ pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, node: &Node, scroll:
     let known = u64::from(node.known_addresses).max(entries.len() as u64);
     let reached = u64::from(node.tried_addresses).max(entries.iter().filter(|entry| entry.has_answered).count() as u64);
     let counts = format!("{} known, {} verified by dialing", format::exact(known), format::exact(reached));
-    let inside = ctx.frame(area, "Address book", &counts);
+    let inside = ctx.frame(area, "Address book", &node.passing(counts).last().unwrap_or_default());
     match node.address_book.as_deref().filter(|_| node.is_running() && !entries.is_empty()) {
         Some(book) => {
             let (list, rest) = layout::top(inside, rows(entries.len(), 1));
@@ -28,6 +28,7 @@ pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, node: &Node, scroll:
                 counters(ctx, rest, node, &mut Scroll::default());
             }
         }
+        None if !node.is_running() => ctx.placeholder(inside, "unknown while the node doesn't run"),
         None if node.connectivity.iter().all(|(_, count)| *count == 0) => ctx.placeholder(inside, "nothing yet"),
         None => counters(ctx, inside, node, scroll),
     }

@@ -9,8 +9,9 @@ use ratatui::layout::Rect;
 use ratatui::style::{Modifier, Style};
 use rumormill_node::shared_sort::SharedSort;
 use rumormill_node::small_map::SmallMap;
-use rumormill_scenario::state::model::{Node, NodeState};
+use rumormill_scenario::state::model::Node;
 use rumormill_scenario::values::format;
+use std::cmp::Reverse;
 use std::collections::BTreeSet;
 use strum::VariantArray;
 
@@ -127,7 +128,7 @@ fn draw_cell(
     linked: &BTreeSet<u32>,
 ) {
     let selected = nodes.iter().find(|node| node.index == ctx.ui.node);
-    let Some(node) = nodes.iter().max_by_key(|node| (node.state, node.adversary.is_some(), node.is_paused, node.lag)) else {
+    let Some(node) = nodes.iter().min_by_key(|node| (ctx.condition(node), Reverse(node.lag))) else {
         return;
     };
     let color = colors.filter(|_| node.is_running()).map(|colors| (ctx.glyphs.ok, colors.style(ctx.theme, node)));
@@ -149,12 +150,12 @@ fn draw_cell(
 fn cell(ctx: &RenderContext<'_>, node: &Node, content: CellContent) -> (&'static str, Style) {
     let theme = ctx.theme;
     match content {
-        _ if node.state == NodeState::Down => (ctx.glyphs.down, theme.bad),
+        _ if !node.is_running() => ctx.look(ctx.condition(node)),
         CellContent::State => {
             match (ctx.ui.spread.has_arrived(node.index), ctx.ui.spread.hops(node.index), ctx.condition(node)) {
                 (Some(false), ..) => (ctx.glyphs.separator, theme.label),
                 (_, _, Condition::Branch(branch)) => theme.branch(branch),
-                (_, Some(hops), Condition::State(NodeState::Ok)) => wave(ctx, hops),
+                (_, Some(hops), Condition::InSync) => wave(ctx, hops),
                 _ => ctx.node_symbol(node),
             }
         }

@@ -3,13 +3,13 @@
 use crate::canvas::layout;
 use crate::canvas::line_writer::width;
 use crate::keys::Action;
-use crate::state::status::Status;
 use crate::state::{Hit, RenderContext};
 use crate::view_id::ViewId;
 use ratatui::layout::Rect;
 use ratatui::style::{Modifier, Style};
 use rumormill_node::shared_sort::SharedSort;
-use rumormill_scenario::state::model::{Clock, ClockMode, Node, Reachability, Severity};
+use rumormill_scenario::state::diagnosis::Status;
+use rumormill_scenario::state::model::{Clock, ClockMode, Known, Node, Reachability, Severity};
 use rumormill_scenario::values::format;
 use std::cmp::Reverse;
 use std::time::Duration;
@@ -54,7 +54,7 @@ pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, frozen: bool, age: O
             (snapshot.title.as_str(), [nodes].into_iter().chain(snapshot.seed.map(|seed| format!("seed {seed}"))).collect())
         }
     };
-    let (right, status) = (clock(ctx, frozen, age), &ctx.ui.summary.status);
+    let (right, status) = (clock(ctx, frozen, age), ctx.ui.summary.assessment.status());
     title_line(ctx, area, if title.is_empty() { "rumormill" } else { title }, &details, status, &right);
 }
 
@@ -132,11 +132,13 @@ pub(super) fn clock(ctx: &RenderContext<'_>, frozen: bool, age: Option<Duration>
     let (theme, snapshot, set) = (ctx.theme, ctx.snapshot, ctx.glyphs.set);
     let (clock, is_replay) = (snapshot.clock, snapshot.recording.is_some());
     let node = snapshot.nodes.first().filter(|_| snapshot.is_single());
-    let mut parts: Vec<_> = node
-        .filter(|node| !node.id.is_empty())
-        .map(|node| (format!("balance {}", format::coins(node.balance)), theme.text))
-        .into_iter()
-        .collect();
+    let mut parts = Vec::new();
+    if let Some(balance) = node.map(|node| node.lasting(format::coins(node.balance)))
+        && balance != Known::Unknown
+    {
+        let (balance, style) = ctx.known(balance, theme.text);
+        parts.push((format!("balance {balance}"), style));
+    }
     if snapshot.sends_sample_payments {
         parts.push(("traffic on".to_owned(), theme.busy));
     }

@@ -2,11 +2,12 @@
 
 use crate::canvas::layout;
 use crate::canvas::line_writer::width;
-use crate::state::{Hit, RenderContext};
+use crate::state::{Hit, RenderContext, UiState};
 use crate::widgets::list::Cursor;
 use crate::widgets::table::{self, Cell, Column};
 use ratatui::layout::Rect;
 use rumormill_node::shared_sort::SharedSort;
+use rumormill_scenario::state::diagnosis::LinkTrouble;
 use rumormill_scenario::state::model::{Link, LinkConditions, LinkEnd, Snapshot};
 use rumormill_scenario::values::format;
 use std::array;
@@ -28,10 +29,12 @@ fn name(snapshot: &Snapshot, link: &Link) -> String {
     format!("{}-{to}", snapshot.node_name(link.from))
 }
 
-/// How the conditions of a link differ from those of most links. The worst comes first.
+/// What is wrong with a link, or how its conditions differ from those of most links. The worst comes first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum Change {
     Cut,
+    Dropping,
+    Silent,
     Lossy,
     Limited,
     /// Reordered, duplicated or corrupted packets.
@@ -113,9 +116,14 @@ fn configured(link: &Link, text: impl Fn(LinkConditions) -> Option<String>) -> O
 }
 
 /// The links in the order of their rows.
-fn sorted(snapshot: &Snapshot) -> Vec<(Change, &Link)> {
-    let baseline = Baseline::new(&snapshot.links);
-    let mut links: Vec<(Change, &Link)> = snapshot.links.iter().map(|link| (change(link, &baseline), link)).collect();
+fn sorted(ui: &UiState) -> Vec<(Change, &Link)> {
+    let baseline = Baseline::new(&ui.snapshot.links);
+    let judged = |link| match ui.summary.assessment.link_trouble(link) {
+        Some(LinkTrouble::Silent(_)) => Change::Silent,
+        Some(_) => Change::Dropping,
+        None => change(link, &baseline),
+    };
+    let mut links: Vec<(Change, &Link)> = ui.snapshot.links.iter().map(|link| (judged(link), link)).collect();
     links.shared_sort_by_key(|(change, _)| *change);
     links
 }
@@ -128,22 +136,22 @@ fn key((_, link): &(Change, &Link)) -> (u32, LinkEnd) {
 pub(crate) struct Links(Cursor<(u32, LinkEnd)>);
 
 impl Links {
-    pub(crate) fn step(&mut self, by: isize, snapshot: &Snapshot) {
-        self.0.step(by, &sorted(snapshot), key);
+    pub(crate) fn step(&mut self, by: isize, ui: &UiState) {
+        self.0.step(by, &sorted(ui), key);
     }
 
-    pub(crate) fn select(&mut self, row: usize, snapshot: &Snapshot) {
-        self.0.select(row, &sorted(snapshot), key);
+    pub(crate) fn select(&mut self, row: usize, ui: &UiState) {
+        self.0.select(row, &sorted(ui), key);
     }
 
-    pub(crate) fn selected<'a>(&self, snapshot: &'a Snapshot) -> Option<&'a Link> {
-        let links = sorted(snapshot);
+    pub(crate) fn selected<'a>(&self, ui: &'a UiState) -> Option<&'a Link> {
+        let links = sorted(ui);
         links.get(self.0.position(&links, key)).map(|(_, link)| *link)
     }
 
     pub(crate) fn draw(&mut self, ctx: &mut RenderContext<'_>, area: Rect) {
         let snapshot = ctx.snapshot;
-        let links = sorted(snapshot);
+        let links = sorted(ctx.ui);
         let changed = links.iter().filter(|(change, _)| *change != Change::None).count();
         // Nobody configures the links between an operator's nodes.
         let is_measured_only = !snapshot.controls.faults && snapshot.links.iter().all(|link| link.configured.is_none());
@@ -176,6 +184,8 @@ fn cells(ctx: &RenderContext<'_>, link: &Link, change: Change, names: usize) -> 
     let (theme, glyphs) = (ctx.theme, ctx.glyphs);
     let (symbol, word, style) = match change {
         Change::Cut => (glyphs.down, "cut", theme.bad),
+        Change::Dropping => (glyphs.lagging, "drops", theme.warn),
+        Change::Silent => (glyphs.lagging, "silent", theme.warn),
         Change::Lossy => (glyphs.lagging, "lossy", theme.warn),
         Change::Limited => (glyphs.lagging, "slow", theme.warn),
         Change::Noisy => (glyphs.lagging, "noisy", theme.warn),
@@ -183,8 +193,8 @@ fn cells(ctx: &RenderContext<'_>, link: &Link, change: Change, names: usize) -> 
         Change::None => (glyphs.ok, "open", theme.ok),
     };
     // Without a fault, the preset has made the link like that.
-    let (symbol, style) =
-        if ctx.snapshot.faults.is_empty() && style == theme.warn { (glyphs.ok, theme.text) } else { (symbol, style) };
+    let is_as_planned = ctx.snapshot.faults.is_empty() && (Change::Lossy..Change::None).contains(&change);
+    let (symbol, style) = if is_as_planned { (glyphs.ok, theme.text) } else { (symbol, style) };
     let configured = |column: Column, text: fn(LinkConditions) -> Option<String>| match configured(link, text) {
         Some(text) => column.cell(text, theme.accent),
         None => column.cell("-", theme.label),
@@ -194,7 +204,7 @@ fn cells(ctx: &RenderContext<'_>, link: &Link, change: Change, names: usize) -> 
     };
     [
         Column::text(0, "link", names).cell(name(ctx.snapshot, link), theme.text),
-        Column::text(0, "state", 8).cell(format!("{symbol} {word}"), style),
+        Column::text(0, "state", 9).cell(format!("{symbol} {word}"), style),
         configured(Column::number(0, "latency", 8), |link| {
             (!link.latency.is_zero()).then(|| format::millis(link.latency).replace(".0 ", " "))
         }),

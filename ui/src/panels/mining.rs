@@ -3,7 +3,7 @@
 use crate::canvas::layout;
 use crate::state::RenderContext;
 use ratatui::layout::Rect;
-use rumormill_scenario::state::model::{Node, NodeState};
+use rumormill_scenario::state::model::{Known, Node};
 use rumormill_scenario::values::format;
 use std::time::Duration;
 
@@ -16,7 +16,7 @@ pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, node: &Node) {
     let theme = ctx.theme;
     let inside = ctx.frame(area, "Mining and mempool", "");
     let (count, bytes) = node.mempool;
-    let mining = node.mining.filter(|_| node.state != NodeState::Down);
+    let mining = node.mining;
     let tries = mining.map_or_else(|| "off".to_owned(), |mining| format!("{} hashes/s", format::count(mining.tries_per_second)));
     let mining = mining.filter(|mining| mining.tries_per_second > 0);
     let own_block = match mining.map(|mining| mining.difficulty as f64 / mining.tries_per_second as f64) {
@@ -27,21 +27,23 @@ pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, node: &Node) {
         None => "none expected".to_owned(),
     };
     let reorgs = match node.reorgs {
-        _ if node.lacks_history => "unknown".to_owned(),
         (0, _) => "none".to_owned(),
         (count, deepest) => format!("{} (deepest {deepest})", format::count(count)),
     };
     let blocks = format!("mined {}, received {}", format::count(node.blocks_mined), format::count(node.blocks_received));
+    let counted = |text: String| if node.lacks_history { Known::Unknown } else { node.lasting(text) };
     let rows = [
-        ("mining", tries),
-        ("own block", own_block),
-        ("mempool", format!("{}, {}", format::plural(count, "payment", "payments"), format::bytes(bytes))),
-        ("this run", if node.lacks_history { "unknown".to_owned() } else { blocks }),
-        ("balance", format::coins(node.balance)),
-        ("reorgs", reorgs),
-        ("addresses", format!("{} known", node.known_addresses)),
+        ("mining", node.passing(tries)),
+        ("own block", node.passing(own_block)),
+        ("mempool", node.passing(format!("{}, {}", format::plural(count, "payment", "payments"), format::bytes(bytes)))),
+        ("this run", counted(blocks)),
+        ("balance", node.lasting(format::coins(node.balance))),
+        ("reorgs", counted(reorgs)),
+        ("addresses", node.passing(format!("{} known", node.known_addresses))),
     ];
-    for (row, (label, value)) in rows.iter().enumerate() {
-        ctx.line(layout::row(inside, row)).skip(1).left(LABEL, label, theme.label).put(value, theme.text);
+    for (row, (label, value)) in rows.into_iter().enumerate() {
+        let (text, style) =
+            if value == Known::Unknown { ("unknown".to_owned(), theme.label) } else { ctx.known(value, theme.text) };
+        ctx.line(layout::row(inside, row)).skip(1).left(LABEL, label, theme.label).put(&text, style);
     }
 }

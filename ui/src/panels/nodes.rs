@@ -5,15 +5,14 @@ use super::relays::contains;
 use super::{bandwidth, track_record, values};
 use crate::canvas::layout::{self, Size};
 use crate::canvas::line_writer::width;
-use crate::state::{Condition, Hit, RenderContext, UiState, state_word};
+use crate::state::{Condition, Hit, RenderContext, UiState, known_text, word};
 use crate::widgets::frame::filter_note;
 use crate::widgets::list::rows;
 use crate::widgets::table::{self, Cell, Column, SortKey, Table};
 use ratatui::layout::Rect;
 use ratatui::style::Style;
-use rumormill_node::shared_sort::SharedSort;
 use rumormill_node::small_set::SmallSet;
-use rumormill_scenario::state::model::{Node, NodeState, RunKind, Snapshot};
+use rumormill_scenario::state::model::{Known, Node, RunKind, SyncPhase};
 use rumormill_scenario::values::format::{self, short_id};
 
 /// A node and its mean reputation.
@@ -62,13 +61,17 @@ const SPARKLINE_STEP: usize = 5;
 pub(crate) fn name_and_state(nodes: &[Node], state_priority: u8) -> [Column; 2] {
     let longest = |text: fn(&Node) -> &str| nodes.iter().map(|node| width(text(node))).max().unwrap_or(0);
     let behavior = longest(|node| node.adversary.as_deref().unwrap_or_default());
+    // The longest words come up only after a call of RPC, or in `watch`.
+    let longest_word = if nodes.iter().any(|node| node.sync.phase == SyncPhase::Paused) {
+        Condition::SyncPaused
+    } else if nodes.iter().any(|node| node.record.is_some()) {
+        Condition::Connecting
+    } else {
+        Condition::BadLinks
+    };
     [
         Column::text(0, "  node", longest(|node| &node.name).clamp(4, 12) + 3),
-        Column::text(
-            state_priority,
-            "state",
-            (behavior + 1).clamp(if nodes.iter().any(|node| node.record.is_some()) { 11 } else { 9 }, 17),
-        ),
+        Column::text(state_priority, "state", behavior.clamp(longest_word.word().len(), 16) + 1),
     ]
 }
 
@@ -81,7 +84,7 @@ fn last_minute(node: &Node) -> impl DoubleEndedIterator<Item = u64> {
 /// Returns a function for the cells of a node. Their columns have room for those of all nodes.
 fn cells<'a>(nodes: &'a [Node]) -> impl Fn(&RenderContext<'_>, Row<'a>) -> [Cell<'a>; 16] {
     let [name, state] = name_and_state(nodes, 0);
-    let heights = format::exact(nodes.iter().map(|node| node.height).max().unwrap_or(0)).len().max(6) + 1;
+    let heights = format::exact(nodes.iter().map(|node| node.height).max().unwrap_or(0)).len().max(5) + 2;
     let has_adversaries = nodes.iter().any(|node| node.adversary.is_some());
     let groups = nodes.iter().filter_map(|node| node.group.as_deref()).map(width).max().map_or(0, |group| group.clamp(5, 12) + 3);
     let tries = |node: &Node| node.mining.filter(|_| node.is_running()).map_or(0, |mining| mining.tries_per_second);
@@ -94,12 +97,18 @@ fn cells<'a>(nodes: &'a [Node]) -> impl Fn(&RenderContext<'_>, Row<'a>) -> [Cell
         let (theme, color) = (ctx.theme, ctx.name_style(&node.name));
         let (_, word, state_style) = ctx.node_state(node);
         let word = match (ctx.condition(node), node.synced_percent()) {
-            (Condition::State(NodeState::Syncing), Some(percent)) => format!("sync {percent}%"),
+            (Condition::Syncing, Some(percent)) => format!("sync {percent}%"),
             _ => word.to_owned(),
         };
-        let numbers = if node.is_running() { theme.text } else { theme.label };
-        // What a node that does not run had last says nothing.
-        let running = |text: String| if node.is_running() { text } else { "?".repeat(node.is_silent.into()) };
+        let numbers = if matches!(node.lasting(()), Known::Now(())) { theme.text } else { theme.label };
+        // The row of a node that doesn't run says so, and needs no question mark in every column.
+        let shown = |value: Known<String>| match value {
+            Known::Old(text) | Known::Now(text) if text.is_empty() => text,
+            Known::Unknown if !node.is_silent => String::new(),
+            value => known_text(value),
+        };
+        let running = |text: String| shown(node.passing(text));
+        let started = |text: String| shown(node.lasting(text));
         let is_watch = ctx.snapshot.kind == RunKind::Watch;
         let [watched, unwatched] = [is_watch, !is_watch].map(usize::from);
         let chain = usize::from(!ctx.snapshot.is_chainless);
@@ -107,22 +116,22 @@ fn cells<'a>(nodes: &'a [Node]) -> impl Fn(&RenderContext<'_>, Row<'a>) -> [Cell
         let restarts = node.record.as_ref().map_or(0, |record| record.restarts);
         let more = if node.record.as_ref().is_some_and(|record| record.has_more_restarts) { "+" } else { "" };
         let unless_zero = |count: u64, text: String| if count > 0 { text } else { String::new() };
-        let started =
-            |text: String| if node.state == NodeState::Starting || is_watch && node.id.is_empty() { String::new() } else { text };
         let hostile = ctx.snapshot.adversary_peers(node) as u64;
         let tip_style = node.branch.map_or(theme.label, |branch| theme.branch(branch).1);
         let power = format!("{:.0}%", tries(node) as f64 * 100.0 / all_tries as f64);
-        let reputations = Column::number(if has_adversaries { 1 } else { 3 }, "reputation", 12 * unwatched);
+        let reputations = Column::number(if has_adversaries { 1 } else { 3 }, "reputation", 11 * unwatched);
         [
             name.marked(ctx.node_symbol(node), &node.name, color.bold()),
             state.cell(word, state_style),
             Column::number(0, "up", 8 * watched).cell(running(uptime), numbers),
-            Column::number(0, "restarts", 10 * watched)
-                .cell(started(format!("{restarts}{more}")), if restarts > 0 { theme.warn } else { theme.label }),
+            Column::number(0, "restarts", 10 * watched).cell(
+                node.record.as_ref().map(|_| format!("{restarts}{more}")).unwrap_or_default(),
+                if restarts > 0 { theme.warn } else { theme.label },
+            ),
             Column::number(0, "height", (heights + watched) * chain).cell(started(format::exact(node.height)), numbers),
             Column::number(if is_watch { 1 } else { 11 }, "behind", 8 * chain)
-                .cell(started(unless_zero(node.lag, format::count(node.lag))), numbers),
-            Column::number(2, "peers", 7).cell(running(node.peers.len().to_string()), numbers),
+                .cell(unless_zero(node.lag, format::count(node.lag)), numbers),
+            Column::number(2, "peers", 6).cell(running(node.peers.len().to_string()), numbers),
             Column::number(2, "hostile", if has_adversaries { 8 } else { 0 })
                 .cell(unless_zero(hostile, hostile.to_string()), theme.bad),
             reputation.map_or(reputations.cell("", numbers), |value| reputations.centered(value, reputation_style(theme, value))),
@@ -135,7 +144,7 @@ fn cells<'a>(nodes: &'a [Node]) -> impl Fn(&RenderContext<'_>, Row<'a>) -> [Cell
             ),
             Column::number(if speeds.len() > 1 { 0 } else { 8 }, "power", 6 * unwatched * chain)
                 .cell(unless_zero(tries(node), power), numbers),
-            Column::number(9, "balance", 10 * chain).cell(started(format::coins(node.balance)), numbers),
+            Column::number(9, "balance", 11 * chain).cell(started(format::coins(node.balance)), numbers),
             Column::text(6, "  group", groups).cell(format!("  {}", node.group.as_deref().unwrap_or_default()), theme.label),
             Column::text(10, "  block id", 11 * unwatched * chain).cell(format!("  {}", short_id(&node.tip)), tip_style),
         ]
@@ -154,22 +163,8 @@ fn strip_columns(ctx: &RenderContext<'_>, area: Rect) -> u16 {
 
 /// How many nodes have each kind of trouble: `1 down`, `2 behind`
 fn trouble_counts(ctx: &RenderContext<'_>) -> Vec<(String, Style)> {
-    let mut counts: Vec<(Condition<'_>, u64)> = Vec::new();
-    for condition in ctx.snapshot.nodes.iter().map(|node| ctx.condition(node)).filter(|condition| condition.is_trouble()) {
-        match counts.iter_mut().find(|(known, _)| *known == condition) {
-            Some((_, count)) => *count += 1,
-            None => counts.push((condition, 1)),
-        }
-    }
-
-    let describe = |(condition, count)| {
-        let (_, word, style) = ctx.describe(condition);
-        (format!("{} {word}", format::exact(count)), style)
-    };
-    let mut parts: Vec<(String, Style)> = counts.into_iter().map(describe).collect();
-    // A narrow frame leaves out the last ones.
-    parts.shared_sort_by_key(|(_, style)| *style != ctx.theme.bad);
-    parts
+    let troubles = ctx.ui.summary.assessment.counts().into_iter().filter(|(condition, _)| condition.is_trouble());
+    troubles.map(|(condition, count)| (condition.counted(count), ctx.look(condition).1)).collect()
 }
 
 /// Says why a watched node is in trouble, in place of numbers that it doesn't have or that miss the point.
@@ -180,19 +175,19 @@ fn draw_cause(ctx: &mut RenderContext<'_>, area: Rect, node: &Node) {
 
     let condition = ctx.condition(node);
     let since = ctx.ui.date_and_time(node.state_since);
-    let cause = match (condition, ctx.ui.summary.complaints.about(node)) {
+    let cause = match (condition, ctx.ui.summary.assessment.reason(node)) {
         (Condition::Stopped, _) => format!("at {since}"),
-        (Condition::Silent, _) if !node.id.is_empty() => format!("since {since}"),
-        (Condition::Silent | Condition::State(NodeState::Down), _) => match node.reason.as_deref().unwrap_or_default() {
+        (Condition::NoAnswer, _) if !node.id.is_empty() => format!("since {since}"),
+        (Condition::NoAnswer | Condition::Down, _) => match node.reason.as_deref().unwrap_or_default() {
             // Nobody knows since when.
             reason if node.id.is_empty() => reason.to_owned(),
             reason => format!("{since} {reason}"),
         },
-        (Condition::Charged(_), Some(complaint)) => complaint.describe(),
+        (Condition::Banned | Condition::Penalized | Condition::Flooding, Some(reason)) => reason,
         _ => return,
     };
 
-    let style = ctx.describe(condition).2;
+    let style = ctx.look(condition).1;
     ctx.clear(area);
     ctx.line(area).put(&cause, style);
 }
@@ -211,8 +206,8 @@ fn selected_row(rows: &[Row<'_>], ui: &UiState) -> usize {
 }
 
 /// Whether a column or the address of a node contains a text.
-pub(crate) fn matches(node: &Node, snapshot: &Snapshot, filter: &str) -> bool {
-    let state = if node.is_paused { "paused" } else { state_word(node.state, snapshot) };
+pub(crate) fn matches(node: &Node, ui: &UiState, filter: &str) -> bool {
+    let state = word(ui.summary.assessment.condition(node), node, &ui.snapshot);
     let texts = [&*node.name, state, &node.address, &node.tip];
     let optional = [node.group.as_deref(), node.adversary.as_deref()];
     texts.into_iter().chain(optional.into_iter().flatten()).any(|text| contains(text, filter))
@@ -221,7 +216,7 @@ pub(crate) fn matches(node: &Node, snapshot: &Snapshot, filter: &str) -> bool {
 impl Nodes {
     fn rows<'a>(&self, ui: &'a UiState) -> Vec<Row<'a>> {
         let rows = ui.snapshot.nodes.iter().zip(ui.summary.reputation.iter().copied());
-        let mut rows: Vec<Row<'a>> = rows.filter(|(node, _)| matches(node, &ui.snapshot, &self.0.filter)).collect();
+        let mut rows: Vec<Row<'a>> = rows.filter(|(node, _)| matches(node, ui, &self.0.filter)).collect();
         self.0.sort(&SORT_KEYS, &mut rows, |value, row| value(row));
         rows
     }

@@ -237,7 +237,8 @@ impl Balances {
         for (at, position) in layout::rows(inside, visible) {
             let node = &snapshot.nodes[position];
             let (name, color) = ctx.name(&node.name);
-            ctx.line(at).skip(2).left(names, name, color).right(BALANCE, &format::coins(node.balance), theme.title);
+            let (balance, style) = ctx.known(node.lasting(format::coins(node.balance)), theme.title);
+            ctx.line(at).skip(2).left(names, name, color).right(BALANCE, &balance, style);
             ctx.finish_row(at, ctx.active && position == selected, Hit::Node(node.index));
         }
         let peers = snapshot.nodes.iter().flat_map(|node| &node.peers).filter(|_| snapshot.is_single());

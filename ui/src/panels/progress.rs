@@ -3,12 +3,12 @@
 use super::nodes;
 use super::relays::contains;
 use crate::canvas::layout::{self, Size};
-use crate::state::{Hit, RenderContext, UiState};
+use crate::state::{Condition, Hit, RenderContext, UiState};
 use crate::widgets::frame::filter_note;
 use crate::widgets::table::{self, Cell, Column, SortKey, Table};
 use ratatui::layout::Rect;
 use rumormill_node::shared_sort::SharedSort;
-use rumormill_scenario::state::model::{Node, NodeState, SyncPhase, SyncStatus};
+use rumormill_scenario::state::model::{Node, SyncPhase, SyncStatus};
 use rumormill_scenario::values::format;
 
 type SortValue = fn(&Node) -> f64;
@@ -37,11 +37,6 @@ pub(crate) fn is_syncing(node: &Node) -> bool {
     node.is_running() && !is_stuck && !matches!(node.sync.phase, SyncPhase::Idle | SyncPhase::Synced | SyncPhase::Paused)
 }
 
-/// Whether a node misses blocks that it does not download, although it once had all.
-fn is_behind(node: &Node) -> bool {
-    node.state == NodeState::Lagging && node.sync.phase == SyncPhase::Synced
-}
-
 /// Returns a function for the cells of a node. Their columns have room for those of all nodes.
 fn cells<'a>(nodes: &'a [Node]) -> impl Fn(&RenderContext<'_>, &'a Node) -> [Cell<'a>; 10] {
     let [name, state] = nodes::name_and_state(nodes, 2);
@@ -52,23 +47,13 @@ fn cells<'a>(nodes: &'a [Node]) -> impl Fn(&RenderContext<'_>, &'a Node) -> [Cel
         let (_, word, state_style) = ctx.node_state(node);
         let percent = node.synced_percent();
         let (style, bar_style) = if is_syncing(node) { (theme.text, theme.busy) } else { (theme.label, theme.ok) };
-        let phase = match sync.phase {
-            _ if !node.is_running() => "",
-            _ if is_behind(node) => "behind",
-            _ if node.sync_status() == SyncStatus::Stalled => "stalled",
-            _ if node.sync_status() == SyncStatus::CannotFollow => "stuck",
-            SyncPhase::Synced => "",
-            phase => format::phase(phase),
-        };
-        // A watcher knows nothing about the chain of a node that has not answered it.
-        let is_unknown = !node.is_running() && node.tip.is_empty();
-        let height = if is_unknown { String::new() } else { format::exact(node.height) };
+        let (height, height_style) = ctx.known(node.lasting(format::exact(node.height)), theme.text);
         let when_syncing = |text: String| if is_syncing(node) { text } else { String::new() };
         [
             name.marked(ctx.node_symbol(node), &node.name, ctx.name_style(&node.name)),
             state.cell(word, state_style),
-            Column::text(6, "phase", 11).cell(phase, style),
-            Column::number(3, "height", heights).cell(height, theme.text),
+            Column::text(6, "phase", 11).cell(when_syncing(format::phase(sync.phase).to_owned()), style),
+            Column::number(3, "height", heights).cell(height, height_style),
             Column::number(3, "target", heights).cell(when_syncing(format::exact(sync.target.max(node.height))), style),
             Column::number(0, "sync", 6).cell(percent.map(|percent| format!("{percent}%")).unwrap_or_default(), theme.text),
             Column::number(1, "", 11).bar(percent.unwrap_or(0) as f64, 100.0, bar_style),
@@ -90,10 +75,9 @@ impl Default for Progress {
 impl Progress {
     fn rows<'a>(&self, ui: &'a UiState) -> Vec<&'a Node> {
         let filter = &self.0.filter;
-        let matches =
-            |node: &&Node| nodes::matches(node, &ui.snapshot, filter) || contains(format::phase(node.sync.phase), filter);
+        let matches = |node: &&Node| nodes::matches(node, ui, filter) || contains(format::phase(node.sync.phase), filter);
         let mut rows: Vec<&Node> = ui.snapshot.nodes.iter().filter(matches).collect();
-        rows.shared_sort_by_key(|node| (!is_syncing(node), !is_behind(node)));
+        rows.shared_sort_by_key(|node| (!is_syncing(node), ui.summary.assessment.condition(node) != Condition::Behind));
         self.0.sort(&SORT_KEYS, &mut rows, |value, node| value(node));
         rows
     }

@@ -1,18 +1,17 @@
 //! State shared by all views (the snapshot and the selection), and what panels need to draw.
 
 pub(crate) mod chain_copy;
-pub(crate) mod complaints;
 mod condition;
 pub(crate) mod listening;
 mod networks;
 pub(crate) mod peer_rows;
 mod room;
 pub(crate) mod spread;
-pub(crate) mod status;
 pub(crate) mod time_zone;
 mod tints;
 
-pub(crate) use condition::{Condition, state_word};
+pub(crate) use condition::{known_text, word};
+pub(crate) use rumormill_scenario::state::diagnosis::Condition;
 
 use crate::canvas::layout;
 use crate::canvas::line_writer::{LineWriter, width};
@@ -21,7 +20,6 @@ use crate::style::glyphs::Glyphs;
 use crate::style::theme::{Theme, Tint};
 use crate::view_id::{Panel, ViewId};
 use chain_copy::ChainCopy;
-use complaints::Complaints;
 use listening::Listening;
 use networks::Networks;
 use peer_rows::PeerRow;
@@ -31,12 +29,12 @@ use ratatui::style::Style;
 use room::Room;
 use rumormill_node::small_map::SmallMap;
 use rumormill_scenario::preset::Stage;
+use rumormill_scenario::state::diagnosis::Assessment;
 use rumormill_scenario::state::model::{
     MessageCount, Node, Payment, Relay, RelayKind, Reorg, RunKind, Sequence, SequenceRow, Severity, Snapshot, Totals,
 };
 use rumormill_scenario::values::format;
 use spread::Spread;
-use status::Status;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
@@ -120,16 +118,13 @@ pub(crate) fn relay_key(relay: &Relay) -> RelayKey {
 pub(crate) struct Summary {
     /// For each node, the mean reputation that it has with its peers.
     pub reputation: Vec<Option<f64>>,
-    pub status: Status,
+    pub assessment: Assessment,
     /// By the [key](Relay::key) of their relays.
     pub payments: SmallMap<u64, Arc<Payment>>,
     /// Branches that the next block does not end.
     pub has_fork: bool,
-    /// Nodes whose links are all cut.
-    pub cut_off: BTreeSet<u32>,
     /// The nodes of each side while the network is split.
     pub sides: Vec<Vec<u32>>,
-    pub complaints: Complaints,
 }
 
 impl Summary {
@@ -143,12 +138,10 @@ impl Summary {
         }
         Self {
             reputation: sums.into_iter().map(|(sum, count)| (count > 0).then(|| sum / f64::from(count))).collect(),
-            status: Status::new(snapshot),
+            assessment: Assessment::new(snapshot),
             payments: snapshot.payments.iter().map(|payment| (payment.key(), Arc::clone(payment))).collect(),
             has_fork: snapshot.fork().is_some(),
-            cut_off: snapshot.cut_off_nodes(),
             sides: snapshot.sides(),
-            complaints: Complaints::new(snapshot),
         }
     }
 }

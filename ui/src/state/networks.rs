@@ -1,7 +1,7 @@
 //! Chooses which of the watched networks the views show.
 
-use super::status::Status;
 use rumormill_node::shared_sort::SharedSort;
+use rumormill_scenario::state::diagnosis::{Assessment, Status};
 use rumormill_scenario::state::model::Snapshot;
 use std::cmp::Reverse;
 use std::sync::Arc;
@@ -27,7 +27,7 @@ impl Networks {
 
         self.list.clear();
         if networks.len() > 1 {
-            self.list.extend(networks.iter().map(|network| (name(network), Status::new(network))));
+            self.list.extend(networks.iter().map(|network| (name(network), Assessment::new(network).status().clone())));
         }
 
         let chosen = networks.iter().find(|network| self.chosen == Some(name(network)));

@@ -32,9 +32,10 @@ pub(crate) const WORDS: &[(&str, &str)] = &[
 
 /// Words that are only explained where they are selected.
 const DETAILS: &[(&str, &str)] = &[
-    ("starting", "The node has not started yet"),
+    ("to start", "The node has not started yet"),
+    ("starting", "The node has just started, and has no peer yet"),
+    ("connecting", "The node has not answered yet"),
     ("sync", "The share of the blocks that a node has"),
-    ("lagging", "It misses blocks of its branch, and none arrive"),
     ("stalled", "It knows of a better chain, but the blocks don't arrive"),
     ("stuck", "It refuses the chain of most of its peers; the problems say why"),
     ("down", "The node does not run"),
@@ -44,7 +45,11 @@ const DETAILS: &[(&str, &str)] = &[
     ("no answer", "The node may be frozen or out of reach"),
     ("paused", "The node does not respond, but its connections stay open"),
     ("cut off", "A fault cuts all links of the node"),
-    ("no peers", "The node is connected to no other, and learns of no blocks"),
+    ("alone", "The node is connected to no other, and learns of no blocks"),
+    ("sync paused", "It downloads no blocks until the RPC method sync_resume"),
+    ("failing", "A part of the node fails, such as its disk; see the problems"),
+    ("bad links", "At least half of its links are silent or keep dropping"),
+    ("no news", "It or this machine has been asleep, so its height may be old"),
     ("stale", "A block that no node follows, because another branch had more work"),
     ("BLOCK", "A new block, its path to the last node that got it, and the time taken"),
     ("TX", "A payment on its way to all nodes, where it waits for a block"),

@@ -55,14 +55,14 @@ impl View for Faults {
             FAULTS => self.faults.step(by, &ui.snapshot.faults, |fault| fault.number),
             TIMELINE => self.timeline = self.timeline.saturating_add(by),
             EXPECTATIONS => self.expectations.step(by),
-            _ => self.links.step(by, &ui.snapshot),
+            _ => self.links.step(by, ui),
         }
     }
 
     fn perform(&mut self, action: Action, ui: &mut UiState) -> Outcome {
         match action {
             Action::Enter if ui.focus == LINKS => {
-                let link = self.links.selected(&ui.snapshot).and_then(|link| Listening::on_link(&ui.snapshot, link));
+                let link = self.links.selected(ui).and_then(|link| Listening::on_link(&ui.snapshot, link));
                 return conversation::open(ui, link);
             }
             Action::Enter if ui.snapshot.controls.faults => return self.perform(Action::UndoSelected, ui),
@@ -84,7 +84,7 @@ impl View for Faults {
 
     fn select(&mut self, ui: &mut UiState, row: usize) {
         if ui.focus == LINKS {
-            self.links.select(row, &ui.snapshot);
+            self.links.select(row, ui);
         } else {
             self.faults.select(row, &ui.snapshot.faults, |fault| fault.number);
         }

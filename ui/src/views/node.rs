@@ -14,14 +14,13 @@ use crate::panels::relays::Relays;
 use crate::panels::{bandwidth, cards, downloads, header, mining, values};
 use crate::state::listening::Listening;
 use crate::state::peer_rows::PeerRow;
-use crate::state::status::Status;
-use crate::state::{Condition, RenderContext, UiState};
+use crate::state::{RenderContext, UiState};
 use crate::view_id::{Panel, ViewId};
 use crate::widgets::list::rows;
 use crate::widgets::table::Table;
 use ratatui::layout::Rect;
 use rumormill_scenario::state::limits::HISTORY_BLOCKS;
-use rumormill_scenario::state::model::{Node, NodeState, Severity};
+use rumormill_scenario::state::model::{Node, NodeState};
 
 const PEERS: Panel = 0;
 const RELAYS: Panel = 1;
@@ -52,17 +51,6 @@ impl Default for NodePage {
 /// Whether a node downloads so many blocks that they are not listed among the messages.
 fn has_long_download(node: &Node) -> bool {
     node.state == NodeState::Syncing && node.sync.target.saturating_sub(node.sync.start) > HISTORY_BLOCKS
-}
-
-/// A node that misbehaves is in sync by its own account, so what the others say about it comes first.
-fn status(ctx: &RenderContext<'_>, node: &Node) -> Status {
-    match (ctx.condition(node), ctx.ui.summary.complaints.about(node)) {
-        (condition @ Condition::Charged(_), Some(complaint)) => {
-            let (_, word, _) = ctx.describe(condition);
-            Status { severity: Some(Severity::Warning), text: format!("{word} {}", complaint.describe()) }
-        }
-        _ => Status::of_node(ctx.snapshot, node),
-    }
 }
 
 impl View for NodePage {
@@ -150,7 +138,8 @@ impl View for NodePage {
         let mut details = header::address_details(node);
         details.extend([&node.adversary, &node.group].into_iter().flatten().cloned());
         let position = [(ctx.node_position(node), theme.label)];
-        header::title_line(ctx, line, &node.name, &details, &status(ctx, node), &position);
+        let status = ctx.ui.summary.assessment.status_of(ctx.snapshot, node);
+        header::title_line(ctx, line, &node.name, &details, &status, &position);
         let (line, rest) = layout::top(rest, u16::from(!node.values.is_empty()));
         let names = values::names(ctx.snapshot);
         let mut writer = ctx.line(line);

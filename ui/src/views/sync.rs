@@ -10,14 +10,14 @@ use crate::panels::peer_table::Peers;
 use crate::panels::progress::{Progress, is_syncing};
 use crate::panels::{bandwidth, chain, downloads};
 use crate::state::listening::Listening;
-use crate::state::{RenderContext, UiState, state_word};
+use crate::state::{Condition, RenderContext, UiState};
 use crate::view_id::{Panel, ViewId};
 use crate::widgets::list::rows;
 use crate::widgets::table::Table;
 use ratatui::layout::Rect;
 use rumormill_node::small_set::SmallSet;
-use rumormill_scenario::state::diagnosis::explain_obstacle;
-use rumormill_scenario::state::model::{self, NodeState, SyncPhase, SyncStatus};
+use rumormill_scenario::state::diagnosis::{describe_sync, explain_obstacle};
+use rumormill_scenario::state::model::{self, SyncPhase};
 use rumormill_scenario::values::format;
 
 /// The peers of one node, or the table of all nodes.
@@ -187,10 +187,8 @@ impl View for SyncPage {
 /// How many nodes synchronize.
 fn draw_summary(ctx: &mut RenderContext<'_>, area: Rect) {
     let (theme, glyphs, nodes) = (ctx.theme, ctx.glyphs, &ctx.snapshot.nodes);
-    let count = |matches: &dyn Fn(&model::Node) -> bool| nodes.iter().filter(|node| matches(node)).count();
-    let with_status = |status: SyncStatus| count(&|node| node.sync_status() == status);
-    let synced = with_status(SyncStatus::InSync);
-    if synced == nodes.len() {
+    let counts = ctx.ui.summary.assessment.counts();
+    if counts.iter().all(|(condition, _)| condition.severity().is_none()) {
         let branches: SmallSet<u8> = nodes.iter().filter_map(|node| node.branch).collect();
         let (symbol, style, text, more) = match ctx.snapshot.fork() {
             Some(fork) => {
@@ -203,7 +201,7 @@ fn draw_summary(ctx: &mut RenderContext<'_>, area: Rect) {
             None if branches.len() > 1 => {
                 (glyphs.ok, theme.ok, "two blocks at once: each node has one of them".to_owned(), ", and the next block decides")
             }
-            None => (glyphs.ok, theme.ok, "all nodes are synchronized".to_owned(), ""),
+            None => (glyphs.ok, theme.ok, "all nodes are in sync".to_owned(), ""),
         };
         let mut writer = ctx.line(area);
         writer.skip(1).put(symbol, style).skip(1).put(&text, theme.text);
@@ -212,27 +210,14 @@ fn draw_summary(ctx: &mut RenderContext<'_>, area: Rect) {
         }
         return;
     }
-    let groups = [
-        (glyphs.syncing, theme.busy, with_status(SyncStatus::Downloading), "synchronizing"),
-        (glyphs.ok, theme.ok, synced, "synchronized"),
-        (glyphs.lagging, theme.warn, with_status(SyncStatus::Behind), "behind"),
-        (glyphs.lagging, theme.warn, with_status(SyncStatus::Stalled), "stalled"),
-        (glyphs.lagging, theme.warn, with_status(SyncStatus::CannotFollow), "stuck"),
-        (glyphs.starting, theme.label, with_status(SyncStatus::Alone), "without peers"),
-        (glyphs.paused, theme.warn, with_status(SyncStatus::Paused), "paused"),
-        (
-            glyphs.starting,
-            theme.label,
-            count(&|node| node.state == NodeState::Starting),
-            state_word(NodeState::Starting, ctx.snapshot),
-        ),
-        (glyphs.lagging, theme.warn, count(&|node| node.is_silent), "no answer"),
-        (glyphs.down, theme.bad, count(&|node| node.state == NodeState::Down && !node.is_silent), "down"),
-    ];
+    let mut parts = Vec::new();
+    for (condition, count) in counts {
+        parts.push((ctx.look(condition), condition.counted(count)));
+    }
     let mut writer = ctx.line(area);
     writer.skip(1);
-    for (symbol, style, count, label) in groups.into_iter().filter(|(.., count, _)| *count > 0) {
-        writer.put(symbol, style).put(&format!(" {} {label}", format::exact(count as u64)), theme.text).skip(3);
+    for ((symbol, style), text) in parts {
+        writer.put(symbol, style).skip(1).put(&text, theme.text).skip(3);
     }
 }
 
@@ -240,26 +225,17 @@ fn draw_summary(ctx: &mut RenderContext<'_>, area: Rect) {
 fn draw_state(ctx: &mut RenderContext<'_>, area: Rect, node: &model::Node) {
     let (theme, snapshot, sync) = (ctx.theme, ctx.snapshot, &node.sync);
     let (symbol, _, style) = ctx.node_state(node);
-    let elapsed = |since| format!(" for {}", format::duration(snapshot.clock.elapsed.saturating_sub(since)));
-    let (text, time) = match (node.state, sync.phase) {
-        (NodeState::Down, _) => ("down", elapsed(node.state_since)),
-        _ if node.is_paused => ("paused", elapsed(ctx.state_since(node))),
-        // It falls behind, but that is intended.
-        (_, SyncPhase::Paused) => (phase_label(sync.phase), elapsed(sync.since)),
-        _ if node.sync_failure().is_some() => ("stalled", format!(" at block {} of {}", node.height, sync.target)),
-        _ if node.sync_status() == SyncStatus::CannotFollow => ("cannot follow its peers", String::new()),
-        _ if let Some(since) = sync.stalled_since => ("stalled", elapsed(since)),
-        (_, SyncPhase::Idle) => ("no peers to synchronize with", String::new()),
-        (NodeState::Lagging, _) => ("behind, but not downloading", elapsed(node.state_since)),
-        (_, phase) => (phase_label(phase), elapsed(sync.since)),
-    };
-    let detail = match &sync.from {
-        Some(from) if is_syncing(node) => format!(", headers from {from}"),
-        None if is_syncing(node) => String::new(),
-        _ if sync.history > 0 => {
-            format!(", at block {}, without the first {} blocks", node.height, format::exact(sync.history))
+    let elapsed = format!(" for {}", format::duration(snapshot.clock.elapsed.saturating_sub(sync.since)));
+    let (text, parts) = match ctx.condition(node) {
+        Condition::Syncing => {
+            let from = sync.from.as_ref().map(|from| format!(", headers from {from}"));
+            (phase_label(sync.phase).to_owned(), [elapsed, from.unwrap_or_default()])
         }
-        _ => format!(", at block {}", node.height),
+        _ if sync.history > 0 => {
+            let history = format!(", without the first {} blocks", format::exact(sync.history));
+            (describe_sync(snapshot, node), [history, String::new()])
+        }
+        _ => (describe_sync(snapshot, node), Default::default()),
     };
     let position = ctx.node_position(node);
     let mut writer = ctx.line(area);
@@ -268,8 +244,8 @@ fn draw_state(ctx: &mut RenderContext<'_>, area: Rect, node: &model::Node) {
         writer.put(&node.synced_percent().map_or_else(|| "--".to_owned(), |percent| format!("{percent}%")), theme.title);
         return;
     }
-    writer.put(text, theme.title);
-    for part in [time, detail] {
+    writer.put(&text, theme.title);
+    for part in parts {
         if writer.room() > width(&part) {
             writer.put(&part, theme.text);
         }

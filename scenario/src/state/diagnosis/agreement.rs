@@ -1,5 +1,6 @@
 //! Whether the nodes can reach each other, and whether they agree on the chain.
 
+use super::isolation::ban_cause;
 use super::{WARM_UP, behind, fault_label, has_no_peers, is_settled, report, report_with_keys, time_since, undo_keys};
 use crate::state::model::{
     FaultKind, FaultLine, Link, LinkEnd, Node, NodeState, Problem, ProblemKind, Severity, Snapshot, Subject, branch_letter,
@@ -115,9 +116,14 @@ pub(super) fn partitioned(snapshot: &Snapshot, partitions: &[Vec<&Node>], proble
     };
     let labels: Vec<_> = partitions.iter().take(MAX_SETS).map(label).collect();
     let more = if partitions.len() > MAX_SETS { format!(" and {} more", partitions.len() - MAX_SETS) } else { String::new() };
+    let numbered = partitions.iter().enumerate();
+    let parts: SmallMap<u32, usize> =
+        numbered.flat_map(|(part, nodes)| nodes.iter().map(move |node| (node.index, part))).collect();
+    let are_apart = |one: &Node, other: &Node| parts.get(&one.index).zip(parts.get(&other.index)).is_some_and(|(a, b)| a != b);
     let (cause, keys) = match cut_cause(snapshot, None) {
         Some(cause) => cause,
         None if snapshot.links.iter().any(|link| link.cut) => ("links were cut".to_owned(), ""),
+        None if let Some(cause) = ban_cause(snapshot, are_apart) => (cause, ""),
         None => ("no link connects them, until one side dials the other".to_owned(), ""),
     };
     let text = format!("partition {}{more}: {cause}", labels.join(" | "));

@@ -1,203 +1,157 @@
-//! What nodes report about their own condition, and whether they are ready.
+//! The conditions that a node can be in: their ranking, their words, and when each applies.
 
-use super::{behind, explain_obstacle, report, time_since};
-use crate::state::model::{Node, NodeState, Problem, ProblemKind, Severity, Snapshot, Subject, SyncStatus};
-use rumormill_node::small_map::SmallMap;
-use std::time::Duration;
+use super::has_no_peers;
+use super::readiness::{is_alone, is_failing, needs_peers};
+use crate::state::model::{Node, NodeState, RunKind, Severity, Snapshot, SyncStatus};
 
-/// Time for which a warning is shown.
-const RECENT: Duration = Duration::from_secs(300);
-/// The failure with which a node loses its new blocks when it stops.
-const STORE: &str = "store";
-
-/// The RPC server is on another port than usual.
-pub const RPC_PORT: &str = "rpc-port";
-/// The system allows fewer open files than the connections of the node may need.
-pub const OPEN_FILES: &str = "open-files";
-/// The configuration is probably a mistake.
-pub const CONFIGURATION: &str = "configuration";
-/// The node does all its work in spite of these.
-const HARMLESS: [&str; 3] = [RPC_PORT, OPEN_FILES, CONFIGURATION];
-
-/// Whether a node needs peers: only the first node of a network does not. Of several observed nodes, all do.
-pub(super) fn needs_peers(snapshot: &Snapshot, node: &Node) -> bool {
-    !node.is_first || snapshot.nodes.len() > 1
+/// What matters most about a node. They are ordered from the worst to the best, and a node is in the first one that applies.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[non_exhaustive]
+pub enum Condition {
+    /// It has crashed or failed, or a fault has ended it.
+    Down,
+    /// It doesn't answer its watcher, and may still run.
+    NoAnswer,
+    /// A fault has frozen it.
+    Paused,
+    /// Faults cut all its links.
+    CutOff,
+    /// Another watched node has banned it for what it did.
+    Banned,
+    /// All its peers are adversaries.
+    Eclipsed,
+    /// It refuses the chain of most of its peers.
+    Stuck,
+    /// Its download makes no progress.
+    Stalled,
+    /// It has had the time to find a peer, and has none.
+    Alone,
+    /// The user has paused its download.
+    SyncPaused,
+    /// It lacks blocks that others have, and isn't downloading them.
+    Behind,
+    /// A part of it fails, such as its store.
+    Failing,
+    /// At least half of its links are silent or keep dropping.
+    BadLinks,
+    /// It has a poor reputation at another watched node.
+    Penalized,
+    /// It floods another watched node.
+    Flooding,
+    /// Its [last news](Node::outdated_since) is from before a sleep.
+    NoNews,
+    Syncing,
+    /// It has just started, and has no peer yet.
+    Starting,
+    /// Its watcher has yet to reach it.
+    Connecting,
+    /// It is the first node of its network, and waits for others.
+    First,
+    /// It has shut down in order.
+    Stopped,
+    /// It joins later.
+    ToStart,
+    /// It misbehaves on purpose, so what happens to it is no trouble.
+    Adversary,
+    /// It is in sync with this branch of a fork.
+    Branch(u8),
+    InSync,
 }
 
-/// Whether a node runs without a peer.
-pub(super) fn is_alone(node: &Node) -> bool {
-    node.is_running() && node.peers.iter().all(|peer| !peer.is_ready)
-}
-
-/// Whether a running node needs a peer and has none.
-pub(super) fn is_unconnected(snapshot: &Snapshot, node: &Node) -> bool {
-    is_alone(node) && needs_peers(snapshot, node)
-}
-
-/// Why a node may not have the whole chain, if that is so.
-fn incomplete(snapshot: &Snapshot, node: &Node) -> Option<String> {
-    let name = &node.name;
-    let target = node.height.saturating_add(node.missing_blocks());
-    let reason = match node.sync_status() {
-        SyncStatus::InSync => return None,
-        SyncStatus::Alone if !needs_peers(snapshot, node) => return None,
-        SyncStatus::Alone if target > node.height => format!("has no peers, and is {}", behind(node.missing_blocks())),
-        SyncStatus::Alone => "has no peers".to_owned(),
-        SyncStatus::NotRunning if node.state == NodeState::Starting => "is starting".to_owned(),
-        SyncStatus::NotRunning => format!("is down: {}", node.reason.as_deref().unwrap_or("unknown reason")),
-        SyncStatus::Paused if node.is_paused => "is paused".to_owned(),
-        SyncStatus::Paused => "has paused its synchronization".to_owned(),
-        SyncStatus::Behind => format!("is {}", behind(node.lag)),
-        SyncStatus::CannotFollow => format!("cannot follow its peers: {}", explain_obstacle(snapshot, node).unwrap_or_default()),
-        SyncStatus::Stalled if let Some(error) = node.sync_failure() => return Some(format!("{name}: {error}")),
-        SyncStatus::Stalled => format!("has stalled: it has {} of {target} blocks, and nothing arrives", node.height),
-        SyncStatus::Downloading if node.state == NodeState::Ok && node.awaits_headers() => {
-            "waits for the headers of a better chain that a peer claims to have".to_owned()
+impl Condition {
+    /// What every screen and RPC call it.
+    pub fn word(self) -> &'static str {
+        const BRANCHES: [&str; 6] = ["branch A", "branch B", "branch C", "branch D", "branch E", "branch F"];
+        match self {
+            Self::Down => "down",
+            Self::NoAnswer => "no answer",
+            Self::Paused => "paused",
+            Self::CutOff => "cut off",
+            Self::Banned => "banned",
+            Self::Eclipsed => "eclipsed",
+            Self::Stuck => "stuck",
+            Self::Stalled => "stalled",
+            Self::Alone | Self::First => "alone",
+            Self::SyncPaused => "sync paused",
+            Self::Behind => "behind",
+            Self::Failing => "failing",
+            Self::BadLinks => "bad links",
+            Self::Penalized => "penalized",
+            Self::Flooding => "flooding",
+            Self::NoNews => "no news",
+            Self::Syncing => "syncing",
+            Self::Starting => "starting",
+            Self::Connecting => "connecting",
+            Self::Stopped => "stopped",
+            Self::ToStart => "to start",
+            Self::Adversary => "adversary",
+            Self::Branch(branch) => BRANCHES.get(usize::from(branch)).copied().unwrap_or("branch *"),
+            Self::InSync => "in sync",
         }
-        SyncStatus::Downloading => format!("is synchronizing: it has {} of {target} blocks", node.height),
+    }
+
+    /// `None` if all is well.
+    pub fn severity(self) -> Option<Severity> {
+        match self {
+            Self::Down => Some(Severity::Critical),
+            _ if self <= Self::Flooding => Some(Severity::Warning),
+            _ if self <= Self::ToStart => Some(Severity::Notice),
+            _ => None,
+        }
+    }
+
+    /// Whether somebody may have to do something about it.
+    pub fn is_trouble(self) -> bool {
+        self.severity() >= Some(Severity::Warning)
+    }
+
+    /// Says that this many nodes are in it: `2 behind`, or `1 with no answer`.
+    pub fn counted(self, count: u64) -> String {
+        let count = crate::values::format::exact(count);
+        match self {
+            Self::NoAnswer | Self::SyncPaused | Self::BadLinks | Self::NoNews => format!("{count} with {}", self.word()),
+            _ => format!("{count} {}", self.word()),
+        }
+    }
+
+    /// The verb that comes before its word in a sentence, for one node and for several.
+    pub(super) const fn verbs(self) -> [&'static str; 2] {
+        match self {
+            Self::NoAnswer => ["gives", "give"],
+            Self::SyncPaused => ["has its", "have their"],
+            Self::BadLinks | Self::NoNews => ["has", "have"],
+            _ => ["is", "are"],
+        }
+    }
+}
+
+/// The condition of a node as far as its own reports go.
+pub(super) fn own_condition(snapshot: &Snapshot, node: &Node) -> Condition {
+    let of_sync = match node.sync_status() {
+        SyncStatus::NotRunning if node.is_silent => return Condition::NoAnswer,
+        SyncStatus::NotRunning if node.has_stopped_cleanly => return Condition::Stopped,
+        SyncStatus::NotRunning if node.state == NodeState::Down => return Condition::Down,
+        SyncStatus::NotRunning if snapshot.kind == RunKind::Watch => return Condition::Connecting,
+        SyncStatus::NotRunning => return Condition::ToStart,
+        SyncStatus::Paused if node.is_paused => return Condition::Paused,
+        _ if node.adversary.is_some() => return Condition::Adversary,
+
+        SyncStatus::Paused => Condition::SyncPaused,
+        SyncStatus::CannotFollow => Condition::Stuck,
+        SyncStatus::Stalled => Condition::Stalled,
+        SyncStatus::Behind => Condition::Behind,
+        SyncStatus::Alone if !needs_peers(snapshot, node) => Condition::First,
+        SyncStatus::Alone if has_no_peers(snapshot, node) => Condition::Alone,
+        SyncStatus::Alone => Condition::Starting,
+        _ if node.outdated_since.is_some() => Condition::NoNews,
+        // Fetching a block or two is part of following the chain.
+        SyncStatus::Downloading if node.state == NodeState::Syncing || snapshot.is_single() => Condition::Syncing,
+        SyncStatus::Downloading | SyncStatus::InSync => Condition::InSync,
     };
-    Some(format!("{name} {reason}"))
+
+    if is_failing(node) { of_sync.min(Condition::Failing) } else { of_sync }
 }
 
-/// Why the nodes cannot be relied on, if that is so.
-pub fn unready(snapshot: &Snapshot) -> Option<String> {
-    snapshot.nodes.iter().find_map(|node| {
-        let failure = node.failures.iter().find(|(part, _)| part == STORE);
-        incomplete(snapshot, node).or_else(|| failure.map(|(_, error)| format!("{}: {error}", node.name)))
-    })
-}
-
-pub(super) fn failures(snapshot: &Snapshot, problems: &mut Vec<Problem>) {
-    for node in snapshot.nodes.iter().filter(|node| node.is_running()) {
-        for (part, error) in &node.failures {
-            let (kind, text) = (ProblemKind::Failure(part.clone()), format!("{}: {error}", node.name));
-            let severity = if HARMLESS.contains(&part.as_str()) { Severity::Notice } else { Severity::Warning };
-            report(problems, kind, severity, Subject::Node(node.index), text);
-        }
-    }
-}
-
-/// Reports each recent warning once, regardless of the number of nodes that gave it.
-pub(super) fn warnings(snapshot: &Snapshot, problems: &mut Vec<Problem>) {
-    let mut warnings: SmallMap<&str, Vec<(&Node, Duration)>> = SmallMap::new();
-    for node in snapshot.nodes.iter().filter(|node| node.is_running()) {
-        let is_recent = |at: Duration| at.saturating_add(RECENT) > snapshot.clock.elapsed;
-        for (at, text) in node.warnings.iter().filter(|(at, _)| is_recent(*at)) {
-            warnings.get_or_default(text).push((node, *at));
-        }
-    }
-    for (text, given_by) in warnings {
-        let (node, at) = given_by[0];
-        let more = if given_by.len() > 1 { format!(" and {} more", given_by.len() - 1) } else { String::new() };
-        let line = format!("{}{more}, {} ago: {text}", node.name, time_since(snapshot, at));
-        report(problems, ProblemKind::Warned(text.to_owned()), Severity::Notice, Subject::Node(node.index), line);
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::state::diagnosis::{diagnose, health};
-    use crate::state::model::{Clock, Peer, Sync, SyncPhase};
-    use crate::testing::run::{Run, id};
-    use rumormill_node::proto::{Direction, Failure};
-
-    const NOW: u64 = 1_000;
-
-    fn node(index: u32) -> Node {
-        let peer = Peer { is_ready: true, ..Peer::default() };
-        Node { index, name: format!("n{index}"), state: NodeState::Ok, peers: vec![peer], ..Node::default() }
-    }
-
-    fn snapshot(nodes: Vec<Node>) -> Snapshot {
-        let clock = Clock { elapsed: Duration::from_secs(NOW), ..Clock::default() };
-        // So that nobody misses a miner.
-        let external_peers = vec![Default::default()];
-        Snapshot { clock, nodes, external_peers, ..Snapshot::default() }
-    }
-
-    #[test]
-    fn only_the_first_node_of_a_network_needs_no_peers() {
-        let alone = |is_first| Node { is_first, peers: Vec::new(), ..node(0) };
-        let first = snapshot(vec![alone(true)]);
-        let problems = diagnose(&first);
-        assert_eq!((problems.len(), &problems[0].kind, problems[0].severity), (1, &ProblemKind::NoPeers, Severity::Notice));
-        assert_eq!((health(&first).0, unready(&first)), (None, None));
-        for snapshot in [snapshot(vec![alone(false)]), snapshot(vec![alone(true), node(1)])] {
-            assert_eq!(diagnose(&snapshot)[0].severity, Severity::Warning);
-            assert_eq!(unready(&snapshot).as_deref(), Some("n0 has no peers"));
-        }
-    }
-
-    #[test]
-    fn node_that_is_not_connected_yet_is_starting() {
-        let mut snapshot = snapshot(vec![Node { peers: Vec::new(), ..node(0) }]);
-        snapshot.clock.elapsed = Duration::from_secs(2);
-        assert_eq!(health(&snapshot), (Some(Severity::Notice), "STARTING 1 of 1".to_owned()));
-        assert_eq!(unready(&snapshot).as_deref(), Some("n0 has no peers"));
-    }
-
-    #[test]
-    fn claim_makes_no_ready_node_unready() {
-        let mut run = Run::new(1);
-        run.connect_end(0, 0, id(9), 1, Direction::Inbound);
-        let mut reason = |phase, target| {
-            run.sync(0, 0, phase, 0, target);
-            unready(&run.snapshot(0))
-        };
-        let waits = "n0 waits for the headers of a better chain that a peer claims to have";
-        assert_eq!(reason(SyncPhase::Headers, 0).as_deref(), Some(waits));
-        for phase in [SyncPhase::Synced, SyncPhase::Headers, SyncPhase::Discovering] {
-            assert_eq!(reason(phase, 0), None, "{phase:?}");
-        }
-        assert_eq!(reason(SyncPhase::Headers, 2_000).as_deref(), Some("n0 is synchronizing: it has 0 of 2000 blocks"));
-        assert_eq!(reason(SyncPhase::Paused, 2_000).as_deref(), Some("n0 has paused its synchronization"));
-
-        let sync = Sync { phase: SyncPhase::Headers, ..Sync::default() };
-        assert_eq!(unready(&snapshot(vec![Node { is_first: true, sync, ..node(0) }])), None);
-    }
-
-    #[test]
-    fn dropped_blocks_are_the_only_problem_of_a_stalled_node() {
-        let failures = vec![(Failure::SYNC.to_owned(), "no peer has block 1".to_owned())];
-        let sync = Sync { phase: SyncPhase::Blocks, target: 500, ..Sync::default() };
-        let snapshot = snapshot(vec![Node { state: NodeState::Syncing, failures, sync, ..node(0) }]);
-        let texts: Vec<_> = diagnose(&snapshot).into_iter().map(|problem| problem.text).collect();
-        assert_eq!(texts, ["n0: no peer has block 1"]);
-        assert_eq!(unready(&snapshot).as_deref(), Some("n0: no peer has block 1"));
-    }
-
-    #[test]
-    fn failures_are_warnings_and_a_failing_store_is_not_ready() {
-        let failing = |part: &str| Node { failures: vec![(part.to_owned(), "it fails".to_owned())], ..node(0) };
-        for (part, reason) in [("store", Some("n0: it fails")), ("mining", None)] {
-            let snapshot = snapshot(vec![failing(part)]);
-            let problems = diagnose(&snapshot);
-            assert_eq!((problems.len(), problems[0].text.as_str(), problems[0].severity), (1, "n0: it fails", Severity::Warning));
-            assert_eq!(unready(&snapshot).as_deref(), reason);
-        }
-    }
-
-    #[test]
-    fn harmless_failures_do_not_affect_the_health() {
-        let failures = vec![(RPC_PORT.to_owned(), "it is elsewhere".to_owned())];
-        let snapshot = snapshot(vec![Node { failures, ..node(0) }]);
-        let problems = diagnose(&snapshot);
-        assert_eq!(
-            (problems.len(), problems[0].text.as_str(), problems[0].severity),
-            (1, "n0: it is elsewhere", Severity::Notice)
-        );
-        assert_eq!((health(&snapshot).0, unready(&snapshot)), (None, None));
-    }
-
-    #[test]
-    fn recent_warnings_are_listed_once_and_do_not_affect_the_health() {
-        let warned = |index, at, text: &str| Node { warnings: vec![(Duration::from_secs(at), text.to_owned())], ..node(index) };
-        let snapshot =
-            snapshot(vec![warned(0, NOW - 42, "wrong clock"), warned(1, NOW - 40, "wrong clock"), warned(2, 1, "old")]);
-        let problems = diagnose(&snapshot);
-        let texts: Vec<_> = problems.iter().map(|problem| problem.text.as_str()).collect();
-        assert_eq!(texts, ["n0 and 1 more, 42 s ago: wrong clock"]);
-        assert_eq!(health(&snapshot), (None, "HEALTHY".to_owned()));
-    }
+pub(super) fn is_eclipsed(snapshot: &Snapshot, node: &Node) -> bool {
+    !is_alone(node) && snapshot.adversary_peers(node) == node.peers.len()
 }

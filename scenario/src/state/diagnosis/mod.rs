@@ -1,4 +1,7 @@
-//! Finds the problems in a snapshot and describes their cause and fix.
+//! Judges a snapshot. Nothing else does: the dashboard, `status` and RPC only show the results.
+//!
+//! [`diagnose`] lists the problems, each with its cause and remedy. An [`Assessment`] puts each node in its worst [`Condition`], finds
+//! the bad links, and sums up the run in a [`Status`].
 //!
 //! To avoid false alarms, changes within [`SETTLED`] do not count as disagreement, and two blocks found at the same time are a
 //! race until the next block, not a split.
@@ -15,18 +18,29 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 mod agreement;
+mod assessment;
+mod complaints;
 mod condition;
 mod fork;
+mod isolation;
+mod links;
 pub(super) mod payment_status;
 pub(super) mod payment_warnings;
 mod payments;
 mod peers;
+mod readiness;
+mod status;
 mod sync;
 
 pub(crate) use agreement::partitions;
-use agreement::{blocks_behind, cut_cause, disagreement, names, partitioned};
-pub use condition::{CONFIGURATION, OPEN_FILES, RPC_PORT, unready};
-use condition::{failures, is_alone, is_unconnected, needs_peers, warnings};
+use agreement::{disagreement, partitioned};
+pub use assessment::Assessment;
+pub use condition::Condition;
+pub use isolation::has_no_peers;
+pub use links::LinkTrouble;
+pub use readiness::{CONFIGURATION, OPEN_FILES, RPC_PORT, unready};
+use readiness::{failures, warnings};
+pub use status::{Status, health};
 pub use sync::{describe_sync, explain_obstacle};
 
 /// More recent changes may not have reached all nodes yet.
@@ -63,7 +77,8 @@ pub fn diagnose(snapshot: &Snapshot) -> Vec<Problem> {
     overload(snapshot, &mut problems);
     paused(snapshot, &mut problems);
     sync::lagging(snapshot, &partitions, &mut problems);
-    no_peers(snapshot, &mut problems);
+    isolation::no_peers(snapshot, &mut problems);
+    links::report_bad(snapshot, &mut problems);
     unstored(snapshot, &mut problems);
     failures(snapshot, &mut problems);
     payments::reversed(snapshot, &mut problems);
@@ -84,67 +99,6 @@ pub fn diagnose(snapshot: &Snapshot) -> Vec<Problem> {
     // The sort is stable, so that lines do not jump.
     problems.shared_sort_by_key(|problem| Reverse(problem.severity));
     problems
-}
-
-/// The health of the network for the header, such as `DEGRADED 1 down, 2 partitions`. Nodes that start or synchronize are healthy.
-pub fn health(snapshot: &Snapshot) -> (Option<Severity>, String) {
-    let problems = diagnose(snapshot);
-    // What the others do to an adversary is no problem.
-    let honest = || snapshot.nodes.iter().filter(|node| node.adversary.is_none() && !node.has_stopped_cleanly);
-    let count = |state: NodeState| honest().filter(|node| node.state == state).count();
-    let (down, lagging, partitions) = (count(NodeState::Down), count(NodeState::Lagging), partitions(snapshot));
-    let fork = snapshot.fork();
-    let disagrees =
-        problems.iter().any(|problem| problem.kind == ProblemKind::TipsDisagree && problem.severity == Severity::Critical);
-    let is_broken = down > 0 && down * 2 >= snapshot.nodes.len();
-    let is_split = partitions.len() > 1;
-    let (severity, word) = if is_broken {
-        (Severity::Critical, "BROKEN")
-    } else if is_split {
-        (Severity::Warning, "SPLIT")
-    } else if fork.is_some() || disagrees {
-        (if disagrees { Severity::Critical } else { Severity::Warning }, "FORK")
-    } else if problems.first().is_some_and(|worst| worst.severity >= Severity::Warning) {
-        (Severity::Warning, "DEGRADED")
-    } else {
-        let is_starting = |node: &&Node| node.state == NodeState::Starting || is_unconnected(snapshot, node);
-        return match (honest().filter(is_starting).count(), count(NodeState::Syncing)) {
-            (0, 0) => (None, "HEALTHY".to_owned()),
-            (0, syncing) => (None, format!("HEALTHY {syncing} syncing")),
-            // A watcher only knows that they have not answered yet.
-            _ if snapshot.kind == RunKind::Watch && count(NodeState::Starting) > 0 => {
-                (Some(Severity::Notice), format!("CONNECTING to {} of {}", count(NodeState::Starting), snapshot.nodes.len()))
-            }
-            // Some join later.
-            (starting, _) if starting == count(NodeState::Starting) && starting * 2 < snapshot.nodes.len() => {
-                (None, format!("HEALTHY {starting} to start"))
-            }
-            (starting, _) => (Some(Severity::Notice), format!("STARTING {starting} of {}", snapshot.nodes.len())),
-        };
-    };
-    let split = match &partitions[..] {
-        [one, other] => Some(format!("{} | {}", names(one), names(other))),
-        [_, _, ..] => Some(format!("{} partitions", partitions.len())),
-        _ => None,
-    };
-    let branches = match fork {
-        Some(fork) if is_broken || is_split => Some(format!("fork since block {}", fork.since)),
-        Some(fork) => Some(format!("{} branches since block {}", fork.branches, fork.since)),
-        None => disagrees.then(|| "tips disagree".to_owned()),
-    };
-    let count = |count: usize, what: &str| (count > 0).then(|| format!("{count} {what}"));
-    let details = [split, branches, count(down, "down"), count(lagging, "lagging")];
-    let mut details: Vec<String> = details.into_iter().flatten().collect();
-    if details.is_empty() {
-        let missed = missed_expectations(snapshot).count();
-        details.push(match (missed, problems.len()) {
-            (0, 1) => "1 problem".to_owned(),
-            (0, all) => format!("{all} problems"),
-            (1, _) => "1 expectation missed".to_owned(),
-            (missed, _) => format!("{missed} expectations missed"),
-        });
-    }
-    (Some(severity), format!("{word} {}", details.join(", ")))
 }
 
 fn is_settled(snapshot: &Snapshot, since: Duration) -> bool {
@@ -285,45 +239,6 @@ fn overload(snapshot: &Snapshot, problems: &mut Vec<Problem>) {
     }
 }
 
-/// Whether a node has found no peer although it had enough time.
-pub fn has_no_peers(snapshot: &Snapshot, node: &Node) -> bool {
-    is_alone(node) && snapshot.clock.elapsed.saturating_sub(node.started_at) >= WARM_UP
-}
-
-fn no_peers(snapshot: &Snapshot, problems: &mut Vec<Problem>) {
-    for node in snapshot.nodes.iter().filter(|node| node.adversary.is_none() && has_no_peers(snapshot, node)) {
-        let (cause, keys) = match (node.peers.len(), node.known_addresses) {
-            (0, 0) if node.is_first => (
-                "it has no known addresses. Connect to it from another node, or start it with an address".to_owned(),
-                String::new(),
-            ),
-            _ if snapshot.has_cut_link(node.index)
-                && let Some((cause, keys)) = cut_cause(snapshot, Some(node)) =>
-            {
-                (cause, keys.to_owned())
-            }
-            (0, _) if snapshot.is_single() && node.absent_peers.is_empty() => {
-                let keys = if snapshot.controls.peers { "Press a to connect to one" } else { "" };
-                ("it knows no address of another node".to_owned(), keys.to_owned())
-            }
-            (0, known) => {
-                let known = match known {
-                    0 => "known addresses".to_owned(),
-                    known => format::plural(known.into(), "known address", "known addresses"),
-                };
-                (format!("no connection to its {known}"), in_log(snapshot, "what it tried"))
-            }
-            (handshakes, _) => (format!("incomplete handshakes: {handshakes}"), in_peers("them")),
-        };
-        // Its own branch may be complete, and still be behind the best one.
-        let lag = node.lag.max(blocks_behind(snapshot, &[node]));
-        let lag = if lag > 0 { format!(" and is {}", behind(lag)) } else { String::new() };
-        let text = format!("{} has no peers{lag}: {cause}", node.name);
-        let severity = if needs_peers(snapshot, node) { Severity::Warning } else { Severity::Notice };
-        report_with_keys(problems, ProblemKind::NoPeers, severity, Subject::Node(node.index), text, &keys);
-    }
-}
-
 fn unstored(snapshot: &Snapshot, problems: &mut Vec<Problem>) {
     // Nodes of older versions do not report failures.
     let is_affected = |node: &&Node| node.is_running() && node.unstored_blocks > 0 && node.failures.is_empty();
@@ -346,7 +261,7 @@ fn bans(snapshot: &Snapshot, problems: &mut Vec<Problem>) {
     for (id, banned_by) in bans {
         let (node, ban) = banned_by[0];
         let more = if banned_by.len() > 1 { format!(" and {} more", banned_by.len() - 1) } else { String::new() };
-        let left = format::duration(ban.until.saturating_sub(snapshot.clock.elapsed).max(Duration::from_secs(1)));
+        let left = isolation::time_left(snapshot, ban);
         let unban = if snapshot.controls.faults { ", and n to end one" } else { "" };
         let text = format!("{} banned by {}{more} for another {left}: {}", ban.name, node.name, ban.reason);
         let keys = in_peers(&format!("the bans{unban}"));

@@ -5,7 +5,7 @@ use crate::state::model::{Peer, PeerTrouble, Problem, ProblemKind, RunKind, Seve
 use crate::values::format;
 use std::collections::BTreeSet;
 
-/// Reports each silent peer once. An observed node has a problem of its own.
+/// Reports each silent peer once. If it is observed, either it or the link has a problem of its own.
 pub(super) fn silent(snapshot: &Snapshot, problems: &mut Vec<Problem>) {
     let mut reported = BTreeSet::new();
     for node in &snapshot.nodes {

@@ -2,7 +2,8 @@
 //!
 //! Only verified headers decide that. What peers merely claim, about their height or their clock, leads to a notice at most.
 
-use super::condition::is_alone;
+use super::condition::own_condition;
+use super::readiness::is_alone;
 use super::{behind, has_no_peers, in_peers, is_settled, report, report_with_keys, time_since};
 use crate::state::model::{
     FaultKind, Node, NodeState, Obstacle, Peer, Problem, ProblemKind, RunKind, Severity, Snapshot, Subject, SyncPhase, SyncStatus,
@@ -57,7 +58,7 @@ impl Node {
     }
 }
 
-/// The [status](Node::sync_status) of a node in a few words, such as `downloading: 753 of 2,000`.
+/// The [status](Node::sync_status) of a node in a few words, such as `syncing: 753 of 2,000`.
 pub fn describe_sync(snapshot: &Snapshot, node: &Node) -> String {
     let height = exact(node.height);
     let missing = node.missing_blocks();
@@ -65,6 +66,9 @@ pub fn describe_sync(snapshot: &Snapshot, node: &Node) -> String {
     let at_block = if snapshot.is_chainless { String::new() } else { format!(" at block {height}") };
 
     match node.sync_status() {
+        SyncStatus::InSync | SyncStatus::Downloading if let Some(since) = node.outdated_since => {
+            format!("no news for {}{}", time_since(snapshot, since), last_at_block(snapshot, node))
+        }
         SyncStatus::InSync if snapshot.is_chainless => "running".to_owned(),
         SyncStatus::InSync => {
             match node.peers.iter().filter(|peer| has_unproven_lead(snapshot, node, peer)).map(|peer| peer.height).max() {
@@ -73,11 +77,11 @@ pub fn describe_sync(snapshot: &Snapshot, node: &Node) -> String {
             }
         }
         SyncStatus::Downloading => match node.sync.phase {
-            SyncPhase::State => format!("downloading the state: {}%", node.sync.state.unwrap_or(0)),
-            _ if missing == 0 && node.awaits_headers() => "looking for a longer chain".to_owned(),
-            SyncPhase::Headers => format!("downloading headers: {}", exact(node.sync.headers)),
-            _ if missing == 0 => "downloading a branch with more work".to_owned(),
-            _ => format!("downloading: {height} of {target}"),
+            SyncPhase::State => format!("syncing the state: {}%", node.sync.state.unwrap_or(0)),
+            _ if missing == 0 && node.awaits_headers() => "syncing: looking for a longer chain".to_owned(),
+            SyncPhase::Headers => format!("syncing headers: {}", exact(node.sync.headers)),
+            _ if missing == 0 => "syncing a branch with more work".to_owned(),
+            _ => format!("syncing: {height} of {target}"),
         },
         SyncStatus::Stalled if missing == 0 => format!("stalled{at_block}"),
         SyncStatus::Stalled => format!("stalled at block {height} of {target}"),
@@ -85,15 +89,21 @@ pub fn describe_sync(snapshot: &Snapshot, node: &Node) -> String {
         SyncStatus::Alone if missing > 0 => format!("alone{at_block}, {} behind", exact(missing)),
         SyncStatus::Alone => format!("alone{at_block}"),
         SyncStatus::CannotFollow => match node.sync.obstacle {
-            Some(Obstacle::FinalBlock { .. }) => "cannot follow its peers: finality conflict".to_owned(),
-            _ => "cannot follow its peers: clocks differ".to_owned(),
+            Some(Obstacle::FinalBlock { .. }) => "stuck: its peers lack its final block".to_owned(),
+            _ => "stuck: its clock is behind its peers'".to_owned(),
         },
         SyncStatus::Paused if node.is_paused => format!("paused{at_block}"),
         SyncStatus::Paused => format!("sync paused at block {height}"),
-        SyncStatus::NotRunning if node.state == NodeState::Starting => "not started yet".to_owned(),
-        // A watched node that was never reached has no known height.
-        SyncStatus::NotRunning if node.id.is_empty() => "not running".to_owned(),
-        SyncStatus::NotRunning => format!("stopped{at_block}"),
+        SyncStatus::NotRunning if node.is_silent => format!("no answer for {}", time_since(snapshot, node.state_since)),
+        SyncStatus::NotRunning => format!("{}{}", own_condition(snapshot, node).word(), last_at_block(snapshot, node)),
+    }
+}
+
+/// `, last at block 936`, if that is known.
+fn last_at_block(snapshot: &Snapshot, node: &Node) -> String {
+    match node.lasting(node.height).last() {
+        Some(height) if !snapshot.is_chainless => format!(", last at block {}", exact(height)),
+        _ => String::new(),
     }
 }
 
@@ -125,8 +135,13 @@ pub(super) fn syncing(snapshot: &Snapshot, problems: &mut Vec<Problem>) {
 
         match node.sync_status() {
             SyncStatus::CannotFollow if let Some(explanation) = explain_obstacle(snapshot, node) => {
-                let text = format!("{name} cannot follow its peers: {explanation}");
+                let text = format!("{name} is stuck, and cannot follow its peers: {explanation}");
                 report(problems, ProblemKind::CannotFollow, Severity::Warning, subject, text);
+            }
+            SyncStatus::Paused if !node.is_paused => {
+                let lag = if node.lag > 0 { format!(", {}", behind(node.lag)) } else { String::new() };
+                let text = format!("{name} has its sync paused{lag}: the RPC method sync_resume continues it");
+                report(problems, ProblemKind::SyncPaused, Severity::Warning, subject, text);
             }
             SyncStatus::Stalled if let Some(since) = node.sync.stalled_since => {
                 let stalled = format!("{name} sync stalled at {} for {}", node.height, time_since(snapshot, since));
@@ -152,7 +167,7 @@ pub(super) fn lagging(snapshot: &Snapshot, partitions: &[Vec<&Node>], problems: 
     for node in snapshot.nodes.iter().filter(|node| node.state == NodeState::Lagging && node.adversary.is_none()) {
         let ahead = node.peers.iter().filter(|peer| peer.height > node.height).count();
         let is_cut_off = partitions.len() > 1 && ahead == 0 && !node.peers.is_empty();
-        let is_paused = snapshot.active_fault(FaultKind::Pause, node.index).is_some();
+        let is_paused = node.sync.phase == SyncPhase::Paused || snapshot.active_fault(FaultKind::Pause, node.index).is_some();
         let is_stuck = matches!(node.sync_status(), SyncStatus::CannotFollow | SyncStatus::Stalled);
         // Each of these is a problem of its own.
         if is_paused || is_stuck || has_no_peers(snapshot, node) || is_cut_off {
@@ -160,9 +175,6 @@ pub(super) fn lagging(snapshot: &Snapshot, partitions: &[Vec<&Node>], problems: 
         }
 
         let (cause, keys) = match (ahead, node.peers.len()) {
-            _ if node.sync_status() == SyncStatus::Paused => {
-                ("its download was paused; the RPC method sync_resume continues it".to_owned(), String::new())
-            }
             (0, 0) => ("it has no peers".to_owned(), String::new()),
             (0, _) => ("its peers report nothing newer; it needs another peer".to_owned(), String::new()),
             (_, peers) => (format!("{ahead} of its {peers} peers have newer blocks, but none arrive"), in_peers("them")),
@@ -172,7 +184,7 @@ pub(super) fn lagging(snapshot: &Snapshot, partitions: &[Vec<&Node>], problems: 
             RunKind::Watch => String::new(),
             _ => format!(" for {}", time_since(snapshot, node.state_since)),
         };
-        let text = format!("{} lagging, {}{time}: {cause}", node.name, behind(node.lag));
+        let text = format!("{} is {}{time}: {cause}", node.name, behind(node.lag));
         report_with_keys(problems, ProblemKind::Lagging, Severity::Warning, Subject::Node(node.index), text, &keys);
     }
 }

@@ -87,7 +87,7 @@ fn node_down_is_reported_with_its_reason() {
     let found = problem(&snapshot);
     assert_eq!((found.kind, found.severity, found.subject), (ProblemKind::NodeDown, Severity::Critical, Subject::Node(2)));
     assert!(found.text.starts_with("n2 down 12 s: killed manually"), "{}", found.text);
-    assert_eq!(health(&snapshot), (Some(Severity::Warning), "DEGRADED 1 down".to_owned()));
+    assert_eq!(health(&snapshot), (Some(Severity::Critical), "DEGRADED 1 down".to_owned()));
     snapshot.faults = vec![snapshots::fault(3, FaultKind::Kill, &[0, 2], "", NOW - 12, Some(NOW + 17))];
     assert!(problem(&snapshot).text.contains("; back in 17 s"));
 }
@@ -115,7 +115,7 @@ fn missed_expectations_are_reported() {
 #[test]
 fn health_counts_the_problems_that_are_listed() {
     let mut snapshot = healthy();
-    snapshot.nodes[0].unstored_blocks = 3;
+    snapshot.load.lag = MIN_RUN_LAG;
     snapshot.nodes[1].state = NodeState::Syncing;
     snapshot.nodes[1].sync.blocks_per_second = 10.0;
     let severities: Vec<_> = diagnose(&snapshot).iter().map(|problem| problem.severity).collect();
@@ -302,7 +302,7 @@ fn lagging_node_is_reported_with_the_state_of_its_peers() {
     (node.state, node.lag, node.height, node.state_since) = (NodeState::Lagging, 6, 94, seconds(NOW - 30));
     let found = problem(&snapshot);
     assert_eq!((found.kind, found.severity, found.subject), (ProblemKind::Lagging, Severity::Warning, Subject::Node(1)));
-    assert!(found.text.starts_with("n1 lagging, 6 blocks behind for 30 s: 2 of its 2 peers have newer blocks"), "{}", found.text);
+    assert!(found.text.starts_with("n1 is 6 blocks behind for 30 s: 2 of its 2 peers have newer blocks"), "{}", found.text);
     snapshot.nodes[1].peers.iter_mut().for_each(|peer| peer.height = 94);
     assert!(problem(&snapshot).text.contains("nothing newer"));
 }
@@ -313,8 +313,13 @@ fn watcher_names_a_paused_download_and_not_how_long_it_has_seen_the_lag() {
     let node = &mut snapshot.nodes[1];
     node.state = NodeState::Lagging;
     node.lag = 6;
-    node.sync.phase = SyncPhase::Paused;
-    assert!(problem(&snapshot).text.starts_with("n1 lagging, 6 blocks behind: its download was paused"));
+    assert!(problem(&snapshot).text.starts_with("n1 is 6 blocks behind: "));
+
+    snapshot.nodes[1].sync.phase = SyncPhase::Paused;
+    assert!(problem(&snapshot).text.starts_with("n1 has its sync paused, 6 blocks behind: "));
+    snapshot.nodes[1].state = NodeState::Ok;
+    snapshot.nodes[1].lag = 0;
+    assert_eq!(Assessment::new(&snapshot).status().text, "n1 has its sync paused");
 }
 
 #[test]

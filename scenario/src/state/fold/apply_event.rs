@@ -14,6 +14,7 @@ impl Fold {
 
         // These need a connection that the event may close.
         node.absent_peers.apply(context, event, &node.connections, &node.traffic);
+        node.breaks.apply(context, event, &node.connections);
         node.discovery.apply(context, event, &node.connections);
 
         node.lifecycle.apply(context, event);

@@ -313,9 +313,9 @@ impl Fold {
     /// The height of the best tip that is not secret. Without other nodes to compare, the height that the peers report counts.
     fn best_height(&self) -> u64 {
         let public = self.running_nodes().filter(|node| !node.lifecycle.hides_blocks());
-        let heights = public.map(|node| {
-            let own = node.chain.height();
-            if self.can_compare_nodes() { own } else { own.max(node.sync.target()) }
+        let heights = public.filter_map(|node| {
+            let own = node.chain.height()?;
+            Some(if self.can_compare_nodes() { own } else { own.max(node.sync.target()) })
         });
         heights.max().unwrap_or(0)
     }

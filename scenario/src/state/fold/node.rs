@@ -7,7 +7,7 @@ use crate::state::topics::condition::Condition;
 use crate::state::topics::lifecycle::Lifecycle;
 use crate::state::topics::messages::{Traffic, Values};
 use crate::state::topics::payments::NodePayments;
-use crate::state::topics::peers::{Bans, Connections, Discovery};
+use crate::state::topics::peers::{Bans, Breaks, Connections, Discovery};
 use crate::state::topics::sync::SyncState;
 use crate::state::topics::time::RunTime;
 use serde::{Deserialize, Serialize};
@@ -25,6 +25,9 @@ pub(crate) struct NodeTopics {
     pub payments: NodePayments,
     pub traffic: Traffic,
     pub values: Values,
+    /// The histories of earlier releases have none.
+    #[serde(default)]
+    pub breaks: Breaks,
 }
 
 impl NodeTopics {
@@ -44,18 +47,18 @@ impl NodeTopics {
     pub(super) fn tick(&mut self, now: RunTime, branch_end: u64, goal: u64) {
         self.traffic.tick(now);
         self.bans.tick(now);
-        self.connections.tick(now, self.chain.height());
-        self.sync.tick(now, branch_end.saturating_sub(self.chain.height()));
+        if let Some(height) = self.chain.height() {
+            self.connections.tick(now, height);
+            self.sync.tick(now, branch_end.saturating_sub(height));
+        }
         self.lifecycle.set_state(now, self.state(now, goal));
     }
 
     fn state(&self, now: RunTime, goal: u64) -> NodeState {
-        if !self.lifecycle.is_running() {
-            self.lifecycle.state()
-        } else if self.connections.obstacle().is_some() {
-            NodeState::Lagging
-        } else {
-            self.sync.node_state(now, self.chain.height(), goal)
+        match self.chain.height() {
+            Some(_) if self.lifecycle.is_running() && self.connections.obstacle().is_some() => NodeState::Lagging,
+            Some(height) if self.lifecycle.is_running() => self.sync.node_state(now, height, goal),
+            _ => self.lifecycle.state(),
         }
     }
 
@@ -68,7 +71,8 @@ impl NodeTopics {
         self.discovery.fill(node);
         self.bans.fill(node, now);
         self.chain.fill(node);
-        self.sync.fill(node, now, goal, self.connections.obstacle());
+        let lag = self.chain.height().map(|height| goal.saturating_sub(height));
+        self.sync.fill(node, now, lag, self.connections.obstacle());
         self.payments.fill(node);
         self.traffic.fill(node);
         self.values.fill(node);

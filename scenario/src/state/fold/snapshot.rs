@@ -1,7 +1,7 @@
 //! Fills a snapshot from the topics.
 
-use super::{Fold, goal};
-use crate::state::limits::TRAFFIC_SAMPLES;
+use super::{Fold, NodeTopics, goal};
+use crate::state::limits::{REPORT_GAP, TRAFFIC_SAMPLES};
 use crate::state::model::{BlockPlace, Node, RunKind, Snapshot};
 use crate::state::topics::bounded::push_bounded;
 use crate::state::topics::time::RunTime;
@@ -49,6 +49,8 @@ impl Fold {
             let name = self.names.node(index).into_owned();
             let mut node = Node { index, name, is_unnamed: self.names.is_unnamed(index), ..Node::default() };
             topics.fill(&mut node, now, goal(ends.get(&index), best));
+            topics.breaks.fill(&mut node, now, &self.names);
+            node.outdated_since = self.outdated_since(topics, &node, now).map(RunTime::output);
             if self.kind == RunKind::Watch
                 && let Some(journal) = self.journals.get(&index)
             {
@@ -58,6 +60,28 @@ impl Fold {
             nodes.push(node);
         }
         nodes
+    }
+
+    /// After a sleep, the last reports of a watched node are old until the next one arrives, and a node knows nothing about the chain
+    /// until it hears from a peer again.
+    fn outdated_since(&self, topics: &NodeTopics, node: &Node, now: RunTime) -> Option<RunTime> {
+        if !node.is_running() {
+            return None;
+        }
+
+        // A watched cluster has no history, and reports nothing while it is paused.
+        if self.kind == RunKind::Watch
+            && !node.lacks_history
+            && let Some(report) = topics.traffic.last_report()
+            && now.since(report) > REPORT_GAP
+        {
+            return Some(report);
+        }
+
+        let (from, until) = self.journals.get(&node.index)?.last_absence()?;
+        let woke_at = self.run_time(until).output();
+        let heard_at = node.peers.iter().filter(|peer| peer.is_ready).filter_map(|peer| peer.heard_at).max()?;
+        (heard_at < woke_at).then(|| self.run_time(from))
     }
 }
 

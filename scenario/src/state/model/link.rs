@@ -1,5 +1,6 @@
 //! Links and their configured conditions.
 
+use rumormill_node::chain::NodeId;
 use rumormill_node::link::LinkConditions;
 use std::time::Duration;
 
@@ -35,4 +36,16 @@ impl Default for LinkEnd {
     fn default() -> Self {
         Self::Node(0)
     }
+}
+
+/// A connection to a peer that has ended although neither side chose to end it.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct BrokenLink {
+    pub at: Duration,
+    pub peer: NodeId,
+    /// What the peer is called.
+    pub name: String,
+    /// The index of the peer, if it is observed.
+    pub node: Option<u32>,
 }

@@ -20,6 +20,7 @@ mod curve;
 mod discovery;
 mod failure;
 mod ids;
+mod known;
 mod link;
 mod lookup;
 mod payment;
@@ -42,7 +43,8 @@ pub use curve::Curve;
 pub use discovery::{AddressBook, Dials, KnownAddress};
 pub use failure::{FailureKind, FailureMark, RunFailure};
 pub(crate) use ids::{replace_ids, with_short_ids};
-pub use link::{Link, LinkEnd};
+pub use known::Known;
+pub use link::{BrokenLink, Link, LinkEnd};
 pub use lookup::{Fork, total_blocks, total_work};
 pub use payment::{Payment, PaymentStep};
 pub use peer::{Ban, ExternalPeer, Outbox, Peer, Penalties, ReputationChange};
@@ -219,7 +221,7 @@ pub struct Node {
     pub reason: Option<String>,
     /// A fault pauses it.
     pub is_paused: bool,
-    /// Height of its tip.
+    /// Height of its tip; see [`lasting`](Self::lasting).
     pub height: u64,
     /// Id of its tip, 64 hex digits.
     pub tip: String,
@@ -308,6 +310,12 @@ pub struct Node {
     /// The events that its own dashboard lists, if it is one of several watched nodes.
     #[serde(skip)]
     pub events: Option<Arc<[Arc<RecentEvent>]>>,
+    /// The connections to peers that have broken in the last minutes, oldest first.
+    #[serde(skip)]
+    pub broken_links: Vec<BrokenLink>,
+    /// Since when nothing new is known about its chain, because its machine or that of its watcher has been asleep or frozen.
+    #[serde(skip)]
+    pub outdated_since: Option<Duration>,
 }
 
 /// Ordered from good to bad.

@@ -1,5 +1,6 @@
 //! The problems that [`crate::state::diagnosis`] finds.
 
+use rumormill_node::chain::NodeId;
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
@@ -58,6 +59,9 @@ pub enum ProblemKind {
     UnprovenHeight,
     PeerSilent,
     PeerFlooding,
+    /// The link to the peer with this id keeps dropping.
+    LinkDropping(NodeId),
+    SyncPaused,
 }
 
 /// What a node reports when it has had no new block for much longer than the block time.

@@ -105,6 +105,15 @@ impl Journal {
         self.incidents.iter().rfind(|incident| class(&incident.what) == RUNS).is_some_and(|last| last.what == Happening::Stopped)
     }
 
+    /// The beginning and the end of the latest time in which the node was asleep or frozen, unless it has started since.
+    pub(crate) fn last_absence(&self) -> Option<(Time, Time)> {
+        let last = self.incidents.iter().rfind(|incident| class(&incident.what) == RUNS)?;
+        match last.what {
+            Happening::Slept { time } | Happening::Frozen { time } => Some((last.at, last.at + time)),
+            _ => None,
+        }
+    }
+
     /// Whether it has an incident already, which a node tells again to a watcher that returns.
     pub(crate) fn contains(&self, incident: &Incident) -> bool {
         let is_then = |at: Time| Duration::from_micros(at.0.abs_diff(incident.at.0)) < CLOCK_TOLERANCE;

@@ -214,7 +214,7 @@ fn sync_view_does_not_make_up_progress() {
     let mut app = showing(Arc::new(snapshot));
     press(&mut app, "5");
     let page = screen(&mut app, (130, 40));
-    let row = |name: &str| page.lines().find(|line| line.contains(name)).unwrap_or_else(|| panic!("{name} in\n{page}"));
+    let row = |name: &str| page.lines().skip(1).find(|line| line.contains(name)).unwrap_or_else(|| panic!("{name} in\n{page}"));
     assert!(row(" node1 ").contains(" 0% "), "{page}");
     assert!(row(" late ").contains("connecting") && !row(" late ").contains('0'), "{page}");
 }

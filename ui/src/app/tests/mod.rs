@@ -208,7 +208,7 @@ fn node_that_has_not_started_is_neither_down_nor_behind() {
     press(&mut app, "5");
     let shown = page(&mut app);
     assert!(
-        shown.contains("1 to start") && !shown.contains("1 down") && shown.contains("4 of 5 nodes agree on block 12,011"),
+        shown.contains("1 to start") && !shown.contains("1 down") && shown.contains("all 4 running nodes agree on block 12,011"),
         "{shown}"
     );
 }

@@ -65,7 +65,7 @@ fn download_has_its_map_beside_all_other_parts() {
     node.sync = Sync { phase: SyncPhase::Blocks, target: 12_000, ranges, ..Sync::default() };
     for (width, height) in [(80, 24), (100, 30), (130, 40)] {
         let page = text(&drawn(&mut single_node(snapshot.clone()), width, height));
-        assert!(page.lines().next().unwrap().contains("downloading: 753 of 12,000"), "{page}");
+        assert!(page.lines().next().unwrap().contains("syncing: 753 of 12,000"), "{page}");
         for part in ["Peers ", "Bandwidth", "Relayed messages", " Download ", "■□"] {
             assert!(page.contains(part), "{part}:\n{page}");
         }

@@ -38,6 +38,22 @@ fn small_screen_has_the_newest_events() {
 }
 
 #[test]
+fn node_that_crashed_before_anybody_watched_has_no_zeros() {
+    let mut run = Run::of_kind(RunKind::Watch, &["ben"], 1_700_000_000);
+    let incidents = [Happening::Started, Happening::Crashed].map(|what| Incident { at: run.now(0), what }).into();
+    run.apply(1_000, RunEvent::Offline { node: 0, id: id(0), address: ([127, 0, 0, 1], 8080).into(), incidents });
+    let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, Arc::unwrap_or_clone(run.snapshot(2_000)));
+
+    for view in ViewId::ALL {
+        press(&mut app, &view.digit().to_string());
+        let page = text(&drawn(&mut app, 200, 55));
+        for invented in ["block 0", "0.00", "0 known", "mined 0", "0 payments"] {
+            assert!(!page.contains(invented), "{invented}\n{page}");
+        }
+    }
+}
+
+#[test]
 fn all_views_fit_any_screen() {
     let mut app = app_with(ThemeName::Default, GlyphSet::Ascii, watched());
     for (view, (width, height)) in

@@ -6,9 +6,7 @@ use crate::state::{Condition, RenderContext};
 use ratatui::layout::Rect;
 use ratatui::style::Style;
 use rumormill_node::shared_sort::SharedSort;
-use rumormill_scenario::state::model::NodeState;
 use rumormill_scenario::values::format;
-use std::cmp::Reverse;
 
 /// A symbol, its style, and what it means.
 type Entry = (&'static str, Style, String);
@@ -16,30 +14,16 @@ type Entry = (&'static str, Style, String);
 /// Explains the symbols of nodes that are not in sync, with the number of nodes for each.
 fn states(ctx: &RenderContext<'_>) -> Vec<Entry> {
     let (theme, snapshot) = (ctx.theme, ctx.snapshot);
-    let mut states: Vec<(Condition<'_>, NodeState, u64)> = Vec::new();
-    for node in &snapshot.nodes {
-        let condition = match ctx.condition(node) {
-            Condition::Adversary(_) => Condition::Adversary("adversary"),
-            condition => condition,
-        };
-        match states.iter_mut().find(|(known, ..)| *known == condition) {
-            Some((.., count)) => *count += 1,
-            None => states.push((condition, node.state, 1)),
-        }
-    }
-    states.retain(|(condition, ..)| *condition != Condition::State(NodeState::Ok));
-    // Branches first, then the most severe, so that the least severe are cut off.
-    states.shared_sort_by_key(|(condition, state, _)| {
-        (!matches!(condition, Condition::Branch(_)), Reverse(*state), ctx.describe(*condition).1)
-    });
-    let described = states.into_iter().map(|(condition, _, count)| {
-        let (symbol, word, style) = ctx.describe(condition);
-        let count_text = format::exact(count);
+    let mut states = ctx.ui.summary.assessment.counts();
+    states.retain(|(condition, _)| *condition != Condition::InSync);
+    // Branches first, then the worst, so that the mildest are cut off.
+    states.shared_sort_by_key(|(condition, _)| !matches!(condition, Condition::Branch(_)));
+    let described = states.into_iter().map(|(condition, count)| {
+        let (symbol, style) = ctx.look(condition);
         match condition {
             Condition::Branch(branch) => (theme.branch(branch).0, style, format::plural(count, "node", "nodes")),
-            Condition::Adversary(_) if count > 1 => (symbol, style, format!("{count_text} adversaries")),
-            Condition::NoPeers | Condition::Silent => (symbol, style, format!("{count_text} with {word}")),
-            _ => (symbol, style, format!("{count_text} {word}")),
+            Condition::Adversary => (symbol, style, format::plural(count, "adversary", "adversaries")),
+            _ => (symbol, style, condition.counted(count)),
         }
     });
     let mut entries: Vec<Entry> = described.collect();

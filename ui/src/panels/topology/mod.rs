@@ -19,7 +19,7 @@ use ratatui::layout::{Margin, Rect};
 use ratatui::style::Style;
 use routes::Router;
 use rumormill_node::small_map::SmallMap;
-use rumormill_scenario::state::model::{Layout, Node, NodeState, Snapshot};
+use rumormill_scenario::state::model::{Layout, Node, Snapshot};
 use strum::VariantArray;
 
 /// The labels of links.
@@ -169,7 +169,7 @@ fn draw_node(ctx: &mut RenderContext<'_>, area: Rect, node: &Node, place: &Place
     let symbol = match condition {
         _ if color.is_some() => ctx.glyphs.ok,
         Condition::Branch(branch) => theme.branch(branch).0,
-        Condition::State(NodeState::Ok) if ctx.ui.spread.is_unreached(node) => ctx.glyphs.starting,
+        Condition::InSync if ctx.ui.spread.is_unreached(node) => ctx.glyphs.starting,
         _ if node.is_running() && node.adversary.is_none() && ctx.ui.spread.has_arrived(node.index) == Some(false) => {
             ctx.glyphs.starting
         }

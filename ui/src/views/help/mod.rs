@@ -6,14 +6,13 @@ use crate::canvas::layout;
 use crate::canvas::line_writer::{width, wrap};
 use crate::keys::{KeyBinding, Requires, Scope};
 use crate::panels::relays::contains;
-use crate::state::RenderContext;
+use crate::state::{Condition, RenderContext};
 use crate::style::glossary::WORDS;
 use crate::view_id::ViewId;
 use crate::widgets::frame::filter_note;
 use crate::widgets::list::Scroll;
 use ratatui::layout::Rect;
 use ratatui::style::Style;
-use rumormill_scenario::state::model::NodeState;
 
 struct HelpLine {
     indent: usize,
@@ -56,10 +55,10 @@ impl Help {
         }
         if self.search.is_empty() {
             lines.push(HelpLine { indent: HEADING, parts: vec![("Symbols".to_owned(), theme.title)] });
-            let states = [NodeState::Ok, NodeState::Syncing, NodeState::Lagging, NodeState::Down, NodeState::Starting];
-            let symbol = |state: NodeState| {
-                let (symbol, word, style) = ctx.state(state);
-                [(symbol.to_owned(), style), (format!(" {word}   "), theme.text)]
+            let states = [Condition::InSync, Condition::Syncing, Condition::Behind, Condition::Down, Condition::ToStart];
+            let symbol = |condition: Condition| {
+                let (symbol, style) = ctx.look(condition);
+                [(symbol.to_owned(), style), (format!(" {}   ", condition.word()), theme.text)]
             };
             lines.push(HelpLine { indent: TEXT, parts: states.into_iter().flat_map(symbol).collect() });
         }

@@ -16,7 +16,8 @@ use std::collections::BTreeSet;
 
 #[derive(Clone, Default, Serialize, Deserialize)]
 pub(crate) struct NodeChain {
-    height: u64,
+    /// `None` until the node has reported its start, like its `tip`.
+    height: Option<u64>,
     tip: Option<Formatted<BlockId>>,
     tip_since: RunTime,
     stall: Option<Stall>,
@@ -83,7 +84,7 @@ impl NodeChain {
     }
 
     fn set_tip(&mut self, at: RunTime, height: u64, id: BlockId) {
-        self.height = height;
+        self.height = Some(height);
         if self.tip() != Some(id) {
             self.tip = Some(Formatted::new(id));
             self.tip_since = at;
@@ -129,17 +130,17 @@ impl NodeChain {
         }
     }
 
-    pub(crate) const fn height(&self) -> u64 {
+    pub(crate) const fn height(&self) -> Option<u64> {
         self.height
     }
 
     /// Whether the node neither has a block nor mines.
     pub(crate) const fn is_unused(&self) -> bool {
-        self.height == 0 && self.mining.is_none()
+        matches!(self.height, None | Some(0)) && self.mining.is_none()
     }
 
     pub(crate) fn fill(&self, node: &mut Node) {
-        node.height = self.height;
+        node.height = self.height.unwrap_or_default();
         node.tip = self.tip.as_ref().map(Formatted::output).unwrap_or_default();
         node.tip_since = self.tip_since.output();
         node.stall = self.stall;

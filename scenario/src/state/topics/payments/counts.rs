@@ -10,7 +10,8 @@ use serde::{Deserialize, Serialize};
 /// What one node reports about its account, its main chain and its mempool.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(crate) struct NodePayments {
-    balance: u64,
+    /// `None` until the node has reported its start.
+    balance: Option<u64>,
     /// The payments on its main chain.
     confirmed: u64,
     mempool: u64,
@@ -32,7 +33,7 @@ impl NodePayments {
             Event::Started { balance, tip, .. } => {
                 // A node doesn't say how many payments its stored chain has, but that is usually the one with which it stopped.
                 let confirmed = if self.tip == Some(*tip) { self.confirmed } else { 0 };
-                *self = Self { balance: *balance, confirmed, tip: Some(*tip), ..Self::default() };
+                *self = Self { balance: Some(*balance), confirmed, tip: Some(*tip), ..Self::default() };
             }
             Event::TransactionAccepted { .. } => self.changed_mempool = Some(self.pending().saturating_add(1)),
             Event::TrafficStats { mempool, mempool_bytes, next_block, .. } => {
@@ -44,7 +45,7 @@ impl NodePayments {
             }
             Event::Statistics { transactions, balance, .. } => {
                 self.confirmed = *transactions;
-                self.balance = *balance;
+                self.balance = Some(*balance);
             }
             Event::TipChanged { id, transactions, balance, .. } => {
                 // Payments move from the mempool into blocks, and back in a reorg.
@@ -52,7 +53,7 @@ impl NodePayments {
                 self.tip = Some(*id);
                 increase(&mut self.left_mempool, transactions.saturating_sub(self.confirmed));
                 self.confirmed = *transactions;
-                self.balance = *balance;
+                self.balance = Some(*balance);
             }
             _ => {}
         }
@@ -77,8 +78,8 @@ impl NodePayments {
         self.confirmed.saturating_add(self.pending())
     }
 
-    pub(crate) const fn fill(&self, node: &mut Node) {
-        node.balance = self.balance;
+    pub(crate) fn fill(&self, node: &mut Node) {
+        node.balance = self.balance.unwrap_or_default();
         node.transactions = self.confirmed;
         node.mempool = (self.mempool, self.mempool_bytes);
         node.left_mempool = self.left_mempool;

@@ -3,6 +3,7 @@
 //! The bytes and blocks that a connection carries belong to the topics `messages` and `sync`, which add them to each peer of a snapshot.
 
 mod bans;
+mod breaks;
 mod connections;
 mod discovery;
 mod drops;
@@ -11,6 +12,7 @@ mod reputation;
 mod reputation_sums;
 
 pub(crate) use bans::Bans;
+pub(crate) use breaks::Breaks;
 pub(crate) use connections::{Connection, Connections};
 pub(crate) use discovery::Discovery;
 pub(super) use drops::Drops;

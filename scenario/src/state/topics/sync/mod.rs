@@ -67,7 +67,9 @@ impl SyncState {
                 self.was_complete =
                     *phase == SyncPhase::Synced || is_searching(*phase) && (self.was_complete || condition.is_first());
                 self.enter(at, *phase, *height);
-                if *headers > self.headers || *state > self.state {
+                // A block that the node validates has counted when it arrived, unless the node has mined it.
+                let has_new_headers = *headers > self.headers && *phase != SyncPhase::Validating;
+                if has_new_headers || *state > self.state {
                     self.advance(at);
                 }
                 self.missed = (*phase == SyncPhase::Idle && headers > height).then_some(*headers);
@@ -248,10 +250,10 @@ impl SyncState {
         rates.reduce(|sum, rate| sum + rate)
     }
 
-    /// `node` already has its state, its height, its failures and its peers.
-    pub(crate) fn fill(&self, node: &mut Node, now: RunTime, goal: u64, obstacle: Option<Obstacle>) {
+    /// `node` already has its state, its height, its failures and its peers. A node whose height is unknown has no `lag`.
+    pub(crate) fn fill(&self, node: &mut Node, now: RunTime, lag: Option<u64>, obstacle: Option<Obstacle>) {
         let stalled_since = self.stalled_since(now, node);
-        node.lag = goal.saturating_sub(node.height);
+        node.lag = lag.unwrap_or_default();
         node.sync = model::Sync {
             phase: self.phase,
             was_complete: self.was_complete,

@@ -1,23 +1,15 @@
 //! What nodes hold against each other. A node that floods its peers has nothing to report itself.
 
+use super::condition::Condition;
+use crate::state::model::{Node, PeerTrouble, RunKind, Snapshot};
+use crate::values::format;
 use rumormill_node::small_map::SmallMap;
-use rumormill_scenario::state::model::{Node, PeerTrouble, RunKind, Snapshot};
-use rumormill_scenario::values::format;
 use std::cmp::Ordering;
 
-/// Ordered from mild to severe.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum Charge {
-    Flooding,
-    /// It has a poor reputation.
-    Penalized,
-    Banned,
-}
-
-/// The most severe charge against a node.
+/// The worst that others hold against a node.
 #[derive(Clone, Debug)]
-pub(crate) struct Complaint {
-    pub charge: Charge,
+pub(super) struct Complaint {
+    pub condition: Condition,
     /// The number of nodes that bring it.
     nodes: u64,
     /// The name of the first of them, and what it has observed.
@@ -26,9 +18,9 @@ pub(crate) struct Complaint {
 }
 
 impl Complaint {
-    /// Continues the word for its charge: `by 3 nodes: sent an invalid block`, or `alice: 900 messages a second`.
-    pub(crate) fn describe(&self) -> String {
-        let by = if self.charge == Charge::Flooding { "" } else { "by " };
+    /// Continues the word for its condition: `by 3 nodes: sent an invalid block`, or `alice: 900 messages a second`.
+    pub(super) fn describe(&self) -> String {
+        let by = if self.condition == Condition::Flooding { "" } else { "by " };
         match self.nodes {
             1 => format!("{by}{}: {}", self.first, self.reason),
             nodes => format!("{by}{} nodes: {}", format::exact(nodes), self.reason),
@@ -38,7 +30,7 @@ impl Complaint {
 
 /// By the id of the node that they are about.
 #[derive(Debug, Default)]
-pub(crate) struct Complaints(SmallMap<String, Complaint>);
+pub(super) struct Complaints(SmallMap<String, Complaint>);
 
 impl Complaints {
     pub(super) fn new(snapshot: &Snapshot) -> Self {
@@ -50,15 +42,20 @@ impl Complaints {
 
         for node in snapshot.nodes.iter().filter(|node| node.is_running()) {
             for ban in node.bans.iter().filter(|ban| !ban.is_by_user) {
-                complaints.add(node, &ban.id, Charge::Banned, &ban.reason);
+                complaints.add(node, &ban.id, Condition::Banned, &ban.reason);
             }
             for peer in &node.peers {
                 match snapshot.peer_trouble(node, peer) {
                     Some(PeerTrouble::Penalized) => {
-                        complaints.add(node, &peer.id, Charge::Penalized, peer.worst_penalty().unwrap_or("unknown"));
+                        complaints.add(node, &peer.id, Condition::Penalized, peer.worst_penalty().unwrap_or("unknown"));
                     }
                     Some(PeerTrouble::Flooding(rate)) => {
-                        complaints.add(node, &peer.id, Charge::Flooding, &format!("{} messages a second", format::exact(rate)));
+                        complaints.add(
+                            node,
+                            &peer.id,
+                            Condition::Flooding,
+                            &format!("{} messages a second", format::exact(rate)),
+                        );
                     }
                     _ => {}
                 }
@@ -67,24 +64,20 @@ impl Complaints {
         complaints
     }
 
-    fn add(&mut self, accuser: &Node, id: &str, charge: Charge, reason: &str) {
-        let first = Complaint { charge, nodes: 1, first: accuser.name.clone(), reason: reason.to_owned() };
+    fn add(&mut self, accuser: &Node, id: &str, condition: Condition, reason: &str) {
+        let first = Complaint { condition, nodes: 1, first: accuser.name.clone(), reason: reason.to_owned() };
         let Some(known) = self.0.get_mut(id) else {
             self.0.insert(id.to_owned(), first);
             return;
         };
-        match charge.cmp(&known.charge) {
+        match known.condition.cmp(&condition) {
             Ordering::Greater => *known = first,
             Ordering::Equal => known.nodes += 1,
             Ordering::Less => {}
         }
     }
 
-    pub(crate) fn about(&self, node: &Node) -> Option<&Complaint> {
+    pub(super) fn about(&self, node: &Node) -> Option<&Complaint> {
         self.0.get(&node.id)
-    }
-
-    pub(crate) fn charge(&self, node: &Node) -> Option<Charge> {
-        self.about(node).map(|complaint| complaint.charge)
     }
 }

@@ -1,0 +1,42 @@
+//! Tells what is known about a node from what was known once, or never.
+
+use super::Node;
+
+/// A value that a node has reported, and whether it still holds.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Known<T> {
+    Now(T),
+    /// The last one from a node that is down or frozen.
+    Old(T),
+    Unknown,
+}
+
+impl<T> Known<T> {
+    /// The present value, or else the last one.
+    pub fn last(self) -> Option<T> {
+        match self {
+            Self::Now(value) | Self::Old(value) => Some(value),
+            Self::Unknown => None,
+        }
+    }
+}
+
+/// The numbers of a [`Node`] are zero where nothing is known. Pass them through one of these methods before you show them.
+impl Node {
+    /// For a value that outlasts a run of the node, such as its height or its balance.
+    pub fn lasting<T>(&self, value: T) -> Known<T> {
+        // A node reports its tip with its start, and the rest of these values with it.
+        if !self.is_running() && self.tip.is_empty() {
+            Known::Unknown
+        } else if !self.is_running() || self.is_paused || self.outdated_since.is_some() {
+            Known::Old(value)
+        } else {
+            Known::Now(value)
+        }
+    }
+
+    /// For a value that ends with a run of the node, such as its number of peers or its mempool.
+    pub fn passing<T>(&self, value: T) -> Known<T> {
+        if self.is_running() { self.lasting(value) } else { Known::Unknown }
+    }
+}
