@@ -1,10 +1,11 @@
 //! Compares what users are told with what really happens in the simulation.
 //!
-//! Once a second, the oracle takes snapshots of the cluster's view, of each node's own view, and of a watcher that attaches late. It
+//! Once a second, the oracle takes snapshots of the cluster's view, of each node's own view, and of watchers that attach late. It
 //! checks their claims against the nodes' ledgers and mempools, and against what the links carried. It must share no logic with the
 //! state of a run, so it never reads an event.
 //!
-//! To check more seeds: `SCENARIOS=1000 cargo test --release --test integration oracle -- --ignored --nocapture`
+//! To check more seeds: `SCENARIOS=1000 cargo test --release --test integration oracle -- --ignored --nocapture`. `FIRST_SEED`
+//! says where to begin.
 //!
 //! | File | Job |
 //! |---|---|
@@ -13,12 +14,13 @@
 //! | `diary` | Tells from that when peers came and went, and who ended each connection |
 //! | `tally` | Adds up traffic, reorgs and blocks for each run of a node |
 //! | `truth` | What is true now, and since when |
-//! | `views` | What users see |
+//! | `views`, `operator` | What users see |
 //! | `claims` | The comparisons, and their tolerances |
 //! | `run` | Runs a scenario, and calls the others |
 
 mod claims;
 mod diary;
+mod operator;
 mod overheard;
 mod run;
 mod situations;
@@ -94,11 +96,13 @@ fn what_users_are_told_is_true() {
 #[test]
 #[ignore = "takes minutes: run it manually, in release mode"]
 fn what_users_are_told_is_true_in_a_thousand_scenarios() {
-    let count = std::env::var("SCENARIOS").ok().and_then(|count| count.parse().ok()).unwrap_or(1_000);
-    let next = AtomicU64::new(0);
+    let number = |variable: &str| std::env::var(variable).ok()?.parse::<u64>().ok();
+    let count = number("SCENARIOS").unwrap_or(1_000);
+    let first = number("FIRST_SEED").unwrap_or(0);
+    let next = AtomicU64::new(first);
     let failed = Mutex::new(Vec::new());
     let search = || {
-        for seed in repeat_with(|| next.fetch_add(1, Ordering::Relaxed)).take_while(|seed| *seed < count) {
+        for seed in repeat_with(|| next.fetch_add(1, Ordering::Relaxed)).take_while(|seed| *seed < first + count) {
             let scenario = situations::generate(seed);
             let findings = examine(&scenario);
             if !findings.false_claims.is_empty() {

@@ -4,7 +4,7 @@ use super::super::finality;
 use super::super::scenario::Scenario;
 use super::claims::{self, Findings};
 use super::overheard::Overheard;
-use super::situations::{Situation, Stubborn};
+use super::situations::{BAN_TIME, Situation, Stubborn};
 use super::truth::{Applied, Timeline, Truth};
 use super::views::Views;
 use super::wiretap::{Disguise, Tape, Wiretap};
@@ -85,6 +85,9 @@ pub(super) fn examine(scenario: &Scenario) -> Findings {
         next_check: INTERVAL,
         is_over: &is_over,
     };
+    if scenario.situation.has_operator() {
+        oracle.views.add_operator(scenario.nodes);
+    }
 
     let for_events = Arc::clone(&inbox);
     let sink: EventSink = Arc::new(move |event| for_events.0.lock().unwrap().push(Record::Event(event)));
@@ -158,6 +161,12 @@ impl Backend for Oracle<'_> {
         // The runner has just read the counters, as it does every second.
         if self.backend.elapsed() >= self.next_check {
             self.check();
+            if self.next_check == BAN_TIME {
+                for (node, banned) in self.scenario.situation.bans(self.scenario.nodes) {
+                    let ban = Command::Ban { peer: self.ids[banned as usize], time: None };
+                    self.backend.control(node, NodeAction::Command(ban)).unwrap();
+                }
+            }
             self.next_check += INTERVAL;
             self.is_over.store(self.next_check > self.scenario.duration + AFTERMATH, Ordering::Relaxed);
         }
@@ -165,6 +174,9 @@ impl Backend for Oracle<'_> {
     }
 
     fn control(&mut self, node: u32, control: NodeAction) -> Result<(), String> {
+        if matches!(control, NodeAction::Command(Command::Shutdown)) {
+            self.applied.shut_down.insert(node);
+        }
         match control {
             NodeAction::Pause(true) => {
                 self.applied.paused.insert(node);

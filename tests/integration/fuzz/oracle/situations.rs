@@ -8,11 +8,13 @@ use rand::{RngExt, SeedableRng};
 use rumormill_node::link::LinkConditions;
 use rumormill_node::proto::{Protocol, ProtocolContext};
 use rumormill_scenario::preset::{Fault, TimedFault, TimelineEntry};
+use rumormill_scenario::values::LinkChange;
 use rumormill_scenario::{Preset, Selection};
 use std::time::Duration;
 use strum::VariantArray;
 
 const SECOND: Duration = Duration::from_secs(1);
+pub(super) const BAN_TIME: Duration = Duration::from_secs(10);
 /// Blocks that `n0` has at the start of a download. A pruned node keeps at most 319.
 const PRELOADED: u32 = 600;
 
@@ -54,6 +56,14 @@ pub(in super::super) enum Situation {
     LostPayments,
     /// `n1` downloads so slowly that its batches of blocks are seconds apart.
     SteadyDownload,
+    /// All links lose almost half of their packets.
+    LossyLinks,
+    /// The users of `n0` and `n1` ban all other nodes.
+    Bans,
+    /// `n1` shuts down in order.
+    CleanStop,
+    /// `n1` has crashed for good before anybody watches.
+    EarlyCrash,
 }
 
 impl Situation {
@@ -71,7 +81,7 @@ impl Situation {
             Self::DeadSource => &[Alone],
             Self::PrunedSource => &[Stalled],
             Self::SlowClock | Self::ConflictingFinality => &[CannotFollow, RefusedChain],
-            Self::FastClock => &[Clock, RefusedChain, Ready],
+            Self::FastClock => &[Clock, ClockOffset, RefusedChain, Ready],
             Self::LowerReorg => &[Fork, LowerPeerHeight],
             Self::CrashLoop => &[Restarts],
             Self::PaymentFlood => &[Payment, NextBlock],
@@ -80,8 +90,12 @@ impl Situation {
             Self::Liars => &[Ready, UnprovenHeight],
             Self::SimultaneousDials => &[Handover, Arrival, Departure, DepartureListed, StartsAndEnds, Repeats],
             Self::LostPayments => &[Waiting, TrafficTotals, ReorgTotals, StageFigure, Curve],
+            Self::LossyLinks => &[SilentLink, DroppingLink],
+            Self::Bans => &[BanAsCause],
+            Self::CleanStop => &[OldValues, Agreement],
+            Self::EarlyCrash => &[OldValues, UnknownValues],
         };
-        [&[Tip, Lifecycle, Peers, Ping, Traffic, Mempool], special].concat()
+        [&[Tip, Lifecycle, Peers, Ping, Traffic, Mempool, Header, Condition], special].concat()
     }
 
     pub(in super::super) fn adjust(self, preset: &mut Preset) {
@@ -103,6 +117,17 @@ impl Situation {
             }
             _ => {}
         }
+    }
+
+    /// Whether somebody watches all nodes, as `watch` does. That takes too long for every situation.
+    pub(super) const fn has_operator(self) -> bool {
+        matches!(self, Self::LossyLinks | Self::Bans | Self::CleanStop | Self::EarlyCrash | Self::FrozenSource)
+    }
+
+    /// The users who ban a node at [`BAN_TIME`], and those nodes.
+    pub(super) fn bans(self, nodes: u32) -> Vec<(u32, u32)> {
+        let banning = if self == Self::Bans { 0..2 } else { 0..0 };
+        banning.flat_map(|node| (2..nodes).map(move |banned| (node, banned))).collect()
     }
 
     pub(super) fn is_old(self, node: u32) -> bool {
@@ -169,6 +194,26 @@ pub(super) fn generate(seed: u64) -> Scenario {
         Situation::CrashLoop => {
             let crashes = (1..=40).map(|crash| entry(2 * crash, Fault::Kill(first()), Some(1)));
             Scenario { timeline: crashes.collect(), duration: 90 * SECOND, ..network(calm, 3, rng) }
+        }
+        Situation::LossyLinks => {
+            let change = LinkChange { loss: Some(450_000), ..LinkChange::default() };
+            let fault = Fault::Link { change, from: Selection::All, to: Selection::All, one_way: false };
+            Scenario { timeline: vec![entry(5, fault, Some(120))], duration: 130 * SECOND, ..network(calm, 4, rng) }
+        }
+        Situation::Bans => {
+            let mut scenario = network(calm, rng.random_range(3..=5), rng);
+            scenario.edges = (0..scenario.nodes).flat_map(|to| (0..to).map(move |from| (from, to))).collect();
+            scenario.edges.sort_unstable();
+            Scenario { duration: 20 * SECOND, ..scenario }
+        }
+        Situation::CleanStop => {
+            let stop = entry(rng.random_range(5..30), Fault::Leave(Selection::of_nodes([1])), None);
+            Scenario { timeline: vec![stop], duration: 30 * SECOND, ..network(calm, 4, rng) }
+        }
+        Situation::EarlyCrash => {
+            // A watcher attaches after a fifth of the duration at the earliest.
+            let crash = entry(9, Fault::Kill(Selection::of_nodes([1])), None);
+            Scenario { timeline: vec![crash], duration: 50 * SECOND, ..network(calm, 3, rng) }
         }
         Situation::PaymentFlood => {
             let links = LinkConditions::default();

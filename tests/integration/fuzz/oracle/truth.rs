@@ -44,6 +44,8 @@ pub(super) struct Timeline {
 pub(super) struct Applied {
     pub paused: BTreeSet<u32>,
     pub full_disks: BTreeSet<u32>,
+    /// The nodes that have ever been asked to stop.
+    pub shut_down: BTreeSet<u32>,
 }
 
 pub(super) struct Truth<'a> {

@@ -1,7 +1,9 @@
 //! The states that users look at, each fed only with what it would get in the program.
 
+use super::operator::Operator;
 use rumormill_node::proto::{Event, NodeEvent, Time};
 use rumormill_scenario::Preset;
+use rumormill_scenario::state::diagnosis::Assessment;
 use rumormill_scenario::state::model::{LogLevel, RunKind, Snapshot};
 use rumormill_scenario::state::{CurrentEvents, Happening, Incident, Record, RunEvent, RunInfo, RunState};
 use rumormill_scenario::values::Speed;
@@ -15,13 +17,17 @@ const WATCHED: u32 = 0;
 pub(super) enum Viewer {
     Cluster,
     Node,
+    /// Of one node.
     Watcher,
+    /// A watcher of all nodes.
+    Operator,
 }
 
 /// What one user sees at a moment.
 pub(super) struct View {
     pub viewer: Viewer,
     pub snapshot: Arc<Snapshot>,
+    pub assessment: Assessment,
     /// The node that it shows, unless it shows all.
     pub only: Option<u32>,
     /// The journal of that node.
@@ -39,6 +45,7 @@ pub(super) struct Views {
     /// What the watched node keeps for subscribers.
     current: CurrentEvents,
     watcher: Option<RunState>,
+    operator: Option<Operator>,
     is_attached: bool,
     watch_from: Time,
     while_attaching: Option<Arc<Snapshot>>,
@@ -52,13 +59,23 @@ impl Views {
             journals: BTreeMap::new(),
             current: CurrentEvents::default(),
             watcher: None,
+            operator: None,
             is_attached: false,
             watch_from,
             while_attaching: None,
         }
     }
 
+    pub(super) fn add_operator(&mut self, nodes: u32) {
+        let nodes = (0..nodes).map(|node| format!("n{node}")).collect();
+        let info = RunInfo { kind: RunKind::Watch, nodes, start: self.watch_from, ..RunInfo::default() };
+        self.operator = Some(Operator::new(quiet_state(&info)));
+    }
+
     pub(super) fn update(&mut self, record: Record) {
+        if let (Some(operator), Record::Event(event)) = (&mut self.operator, &record) {
+            operator.pass_on(event);
+        }
         self.cluster.update(&record);
         match record {
             Record::Event(event) => self.pass_to_node(event),
@@ -136,12 +153,36 @@ impl Views {
             let while_attaching = self.while_attaching.take();
             views.push(View { while_attaching, ..view(Viewer::Watcher, watcher, Some(WATCHED), now) });
         }
+        views.extend(self.look_at_all(now, is_awake));
         views
+    }
+
+    fn look_at_all(&mut self, now: Time, is_awake: impl Fn(u32) -> bool) -> Option<View> {
+        let operator = self.operator.as_mut().filter(|_| now >= self.watch_from)?;
+        for (node, journal) in &self.journals {
+            operator.find_ended(now, *node, journal);
+        }
+        for (node, own) in &mut self.own {
+            if is_awake(*node) {
+                operator.attach(now, *node, own);
+            } else {
+                operator.find_frozen(now, *node);
+            }
+        }
+        Some(view(Viewer::Operator, &mut operator.state, None, now))
     }
 }
 
 fn view(viewer: Viewer, state: &mut RunState, only: Option<u32>, now: Time) -> View {
-    View { viewer, snapshot: state.snapshot(now), only, journal: state.journal(0).to_vec(), while_attaching: None }
+    let snapshot = state.snapshot(now);
+    View {
+        viewer,
+        assessment: Assessment::new(&snapshot),
+        snapshot,
+        only,
+        journal: state.journal(0).to_vec(),
+        while_attaching: None,
+    }
 }
 
 fn single_state(kind: RunKind, node: u32, start: Time) -> RunState {

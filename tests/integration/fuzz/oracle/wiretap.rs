@@ -23,6 +23,8 @@ pub(super) struct Tape {
     /// Each block and transaction, with the peers that delivered it.
     pub deliveries: BTreeSet<([u8; 32], NodeId)>,
     pub diary: Diary,
+    /// Its balance at the last of its tips.
+    pub balance: u64,
     pub run: CurrentRun,
     /// One for each start.
     pub tallies: Vec<Tally>,
@@ -163,6 +165,7 @@ impl Tape {
         let tip = node.ledger().tip();
         if self.tips.last().is_none_or(|(_, last)| last.id != tip.id) {
             self.tips.push((now, tip));
+            self.balance = node.ledger().state().get(&node.id().account()).map_or(0, |account| account.balance);
         }
     }
 

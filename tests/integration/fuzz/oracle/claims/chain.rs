@@ -5,7 +5,6 @@ use super::{Claim, Examination, SAMPLE, Subject};
 use rumormill_node::chain::Ledger;
 use rumormill_node::proto::Time;
 use rumormill_scenario::state::model::{Node, NodeState, ProblemKind};
-use std::collections::BTreeSet;
 
 /// A view has never seen the blocks that a branch rivals if it begins this far below the top. Its node is then only shown as behind.
 const REMEMBERED_HEIGHTS: u64 = 100;
@@ -16,7 +15,8 @@ pub(super) fn lifecycle(exam: &mut Examination<'_>, index: u32, shown: &Node) {
     let is_running = truth.node(index).is_some();
     exam.expect_eq(Claim::Lifecycle, index, "running as", shown.is_running(), is_running);
     if !is_running {
-        if shown.state == NodeState::Down {
+        // The claim about its condition checks that it was asked to stop.
+        if shown.state == NodeState::Down && !shown.has_stopped_cleanly {
             let is_reported = exam.has_problem(&ProblemKind::NodeDown, shown);
             exam.expect(Claim::FaultShown, is_reported, || format!("n{index} is down without a problem"));
         }
@@ -45,23 +45,6 @@ pub(super) fn tip(exam: &mut Examination<'_>, Subject { index, shown, real }: Su
     if !exam.truth.held_within(Fact::DiskFull(index), super::NEWS) {
         exam.expect_eq(Claim::Tip, index, "the final height", shown.final_height, ledger.final_block().map(|block| block.height));
     }
-}
-
-/// "all 8 nodes agree on block 120", which the header says if it has nothing else to say.
-pub(super) fn agreement(exam: &mut Examination<'_>) {
-    let snapshot = &exam.view.snapshot;
-    let truth = exam.truth;
-    if snapshot.fork().is_some()
-        || snapshot.nodes.iter().any(|node| matches!(node.state, NodeState::Lagging | NodeState::Syncing))
-    {
-        return;
-    }
-
-    let nodes: Vec<&Node> = snapshot.nodes.iter().filter(|node| node.is_running() && node.adversary.is_none()).collect();
-    let height = snapshot.common_height(&nodes);
-    let blocks: BTreeSet<_> =
-        nodes.iter().filter_map(|node| truth.node(node.index)).map(|node| node.ledger().at_height(height)).collect();
-    exam.expect(Claim::Agreement, blocks.len() <= 1, || format!("the nodes don't agree on block {height}"));
 }
 
 /// Two nodes on different branches.

@@ -3,8 +3,11 @@
 //! A claim is exact unless its check names one of the tolerances below. Never widen one to make a seed pass.
 
 mod chain;
+mod conditions;
 mod events;
 mod figures;
+mod header;
+mod links;
 mod payments;
 mod peer_details;
 mod peers;
@@ -95,14 +98,28 @@ pub(super) enum Claim {
     ReorgTotals,
     StageFigure,
     Curve,
+    Header,
+    Condition,
+    OldValues,
+    UnknownValues,
+    SilentLink,
+    DroppingLink,
+    BanAsCause,
+    ClockOffset,
 }
 
 impl Claim {
     /// Those for whom it must come up.
     pub(super) const fn viewers(self) -> &'static [Viewer] {
         match self {
-            Self::Agreement | Self::Fork | Self::Split | Self::Path | Self::Conversation => &[Viewer::Cluster],
             Self::StageFigure | Self::Curve => &[Viewer::Cluster],
+            Self::Agreement => &[Viewer::Cluster, Viewer::Operator],
+            Self::Fork | Self::Split | Self::Path | Self::Conversation => &[Viewer::Cluster],
+            Self::SilentLink | Self::BanAsCause => &[Viewer::Cluster, Viewer::Operator],
+            Self::DroppingLink => &[Viewer::Cluster, Viewer::Node, Viewer::Operator],
+            Self::OldValues => &[Viewer::Cluster, Viewer::Watcher, Viewer::Operator],
+            Self::UnknownValues => &[Viewer::Operator],
+            Self::Header | Self::Condition => &[Viewer::Cluster, Viewer::Node, Viewer::Watcher, Viewer::Operator],
             Self::Restarts => &[Viewer::Watcher],
             Self::ListedBan => &[Viewer::Cluster, Viewer::Node],
             Self::Downloaded => &[Viewer::Node],
@@ -183,6 +200,14 @@ pub(super) fn check<'a>(view: &'a View, truth: &'a Truth<'a>, elapsed: Duration,
         return;
     }
 
+    header::check(exam);
+    conditions::check(exam);
+    links::check(exam);
+    // The rest of what an operator sees of each node is what the watcher of a single node sees.
+    if view.viewer == Viewer::Operator {
+        return;
+    }
+
     for shown in &view.snapshot.nodes {
         let index = exam.index(shown.index);
         chain::lifecycle(exam, index, shown);
@@ -208,7 +233,6 @@ pub(super) fn check<'a>(view: &'a View, truth: &'a Truth<'a>, elapsed: Duration,
     totals::check(exam);
     problems::causes_exist(exam);
     if view.viewer == Viewer::Cluster {
-        chain::agreement(exam);
         chain::fork(exam);
         chain::split(exam);
         chain::paths(exam);

@@ -4,11 +4,11 @@ use super::super::situations::Situation;
 use super::super::truth::Fact;
 use super::{CATCHING_UP, Claim, Examination, NEWS, SAMPLE, Subject};
 use rumormill_node::proto::Failure;
-use rumormill_scenario::state::model::{self, Problem, ProblemKind, SyncStatus};
+use rumormill_scenario::state::model::{self, Node, Peer, Problem, ProblemKind, SyncStatus};
 use std::time::Duration;
 
 /// A node retries a failed write after five seconds, and saving its addresses after ten.
-const STORE_RETRY: Duration = Duration::from_secs(10).saturating_add(SAMPLE);
+pub(super) const STORE_RETRY: Duration = Duration::from_secs(10).saturating_add(SAMPLE);
 /// A chain has stalled after this many block times.
 const STALLED_BLOCKS: u64 = 12;
 /// A missing miner is reported after this time without a block.
@@ -38,8 +38,8 @@ pub(super) fn causes_exist(exam: &mut Examination<'_>) {
 fn node_has_cause(exam: &Examination<'_>, problem: &Problem, shown: u32) -> Option<bool> {
     let truth = exam.truth;
     let index = exam.index(shown);
-    // A ban outlasts its node.
-    if matches!(problem.kind, ProblemKind::Banned(_)) {
+    // These outlast their node.
+    if matches!(problem.kind, ProblemKind::Banned(_) | ProblemKind::PaymentReversed(_)) {
         return None;
     }
     let Some(node) = truth.node(index) else { return Some(problem.kind == ProblemKind::NodeDown) };
@@ -123,6 +123,7 @@ pub(super) fn faults_are_shown(exam: &mut Examination<'_>, Subject { index, show
             let kinds = [ProblemKind::ClockDiffers, ProblemKind::PeerNotFollowed, ProblemKind::CannotFollow];
             let is_shown = kinds.iter().any(|kind| exam.has_problem(kind, shown));
             exam.expect(Claim::Clock, is_shown, || format!("n{index} doesn't say that the clock of n{other} differs"));
+            clock_offset(exam, index, shown, peer);
         }
 
         let is_liar = truth.scenario.situation.is_liar(other) && !truth.scenario.is_adversary(other);
@@ -130,5 +131,23 @@ pub(super) fn faults_are_shown(exam: &mut Examination<'_>, Subject { index, show
             let is_shown = exam.has_problem(&ProblemKind::UnprovenHeight, shown);
             exam.expect(Claim::UnprovenHeight, is_shown, || format!("n{index} doesn't say that n{other} has proved nothing"));
         }
+    }
+}
+
+/// "n2 reports a clock 5m 00s ahead of n0's"
+fn clock_offset(exam: &mut Examination<'_>, index: u32, shown: &Node, peer: &Peer) {
+    let truth = exam.truth;
+    let other = exam.peer_index(peer);
+    let real = (truth.tape(other).run.clock_skew_ms - truth.tape(index).run.clock_skew_ms) / 1_000;
+    let Some(offset) = peer.clock_offset else { return };
+    // The node reads the peer's clock from a message that was on its way for a while.
+    let is_close = offset.abs_diff(real) <= NEWS.as_secs();
+    exam.expect(Claim::ClockOffset, is_close, || format!("n{index} has n{other}'s clock {offset} s ahead instead of {real} s"));
+
+    let subject = model::Subject::Peer { node: shown.index, connection: peer.connection };
+    let mut problems = exam.view.snapshot.problems.iter();
+    if let Some(problem) = problems.find(|problem| problem.kind == ProblemKind::ClockDiffers && problem.subject == subject) {
+        let side = if real > 0 { " ahead of " } else { " behind " };
+        exam.expect(Claim::ClockOffset, problem.text.contains(side), || format!("the offset is {real} s: {}", problem.text));
     }
 }

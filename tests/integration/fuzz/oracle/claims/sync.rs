@@ -119,11 +119,11 @@ fn downloaded(exam: &mut Examination<'_>, index: u32) {
     let tape = truth.tape(index);
     for incident in view.journal.iter().filter(|incident| view.only.is_some() && incident.at > truth.ago(SAMPLE)) {
         let Happening::Downloaded { blocks, time } = incident.what else { continue };
-        let later = tape.blocks_since(incident.at + Duration::from_micros(1));
-        let in_that_time = tape.blocks_since(Time(0) + incident.at.since(Time(0) + time)) - later;
-        let in_this_run = tape.blocks_since(*tape.starts.last().unwrap()) - later;
-        // It may have been interrupted, and the block that set it off may have arrived at the same moment.
-        let is_true = (in_that_time.saturating_sub(1)..=in_this_run).contains(&blocks);
+        let after = |at: Time| tape.blocks_since(at + Duration::from_micros(1));
+        // Blocks of its first and its last moment may have come before or after it, and it may have been interrupted.
+        let in_that_time = after(Time(0) + incident.at.since(Time(0) + time)).saturating_sub(tape.blocks_since(incident.at));
+        let in_this_run = tape.blocks_since(*tape.starts.last().unwrap()) - after(incident.at);
+        let is_true = (in_that_time..=in_this_run).contains(&blocks);
         exam.expect(Claim::Downloaded, is_true, || {
             format!("n{index} downloaded {in_that_time} blocks in {time:?}, not {blocks}")
         });
