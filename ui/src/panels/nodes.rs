@@ -54,6 +54,8 @@ const SIGN: usize = 1;
 /// Position of the column, and the most that it is widened for its bar.
 const REPUTATION: usize = 8;
 const MAX_BAR: usize = 11;
+/// Columns for the parentheses around an old value.
+pub(super) const PARENTHESES: usize = 2;
 /// Seconds that a column of a sparkline stands for.
 const SPARKLINE_STEP: usize = 5;
 
@@ -84,7 +86,8 @@ fn last_minute(node: &Node) -> impl DoubleEndedIterator<Item = u64> {
 /// Returns a function for the cells of a node. Their columns have room for those of all nodes.
 fn cells<'a>(nodes: &'a [Node]) -> impl Fn(&RenderContext<'_>, Row<'a>) -> [Cell<'a>; 16] {
     let [name, state] = name_and_state(nodes, 0);
-    let heights = format::exact(nodes.iter().map(|node| node.height).max().unwrap_or(0)).len().max(5) + 2;
+    let heights = format::exact(nodes.iter().map(|node| node.height).max().unwrap_or(0)).len().max(5) + PARENTHESES;
+    let balances = format::coins(nodes.iter().map(|node| node.balance).max().unwrap_or(0)).len().max(8) + PARENTHESES + 1;
     let has_adversaries = nodes.iter().any(|node| node.adversary.is_some());
     let groups = nodes.iter().filter_map(|node| node.group.as_deref()).map(width).max().map_or(0, |group| group.clamp(5, 12) + 3);
     let tries = |node: &Node| node.mining.filter(|_| node.is_running()).map_or(0, |mining| mining.tries_per_second);
@@ -144,7 +147,7 @@ fn cells<'a>(nodes: &'a [Node]) -> impl Fn(&RenderContext<'_>, Row<'a>) -> [Cell
             ),
             Column::number(if speeds.len() > 1 { 0 } else { 8 }, "power", 6 * unwatched * chain)
                 .cell(unless_zero(tries(node), power), numbers),
-            Column::number(9, "balance", 11 * chain).cell(started(format::coins(node.balance)), numbers),
+            Column::number(9, "balance", balances * chain).cell(started(format::coins(node.balance)), numbers),
             Column::text(6, "  group", groups).cell(format!("  {}", node.group.as_deref().unwrap_or_default()), theme.label),
             Column::text(10, "  block id", 11 * unwatched * chain).cell(format!("  {}", short_id(&node.tip)), tip_style),
         ]

@@ -41,7 +41,7 @@ pub(crate) fn is_syncing(node: &Node) -> bool {
 fn cells<'a>(nodes: &'a [Node]) -> impl Fn(&RenderContext<'_>, &'a Node) -> [Cell<'a>; 10] {
     let [name, state] = nodes::name_and_state(nodes, 2);
     let highest = nodes.iter().map(|node| node.sync.target.max(node.height)).max().unwrap_or(0);
-    let heights = format::exact(highest).len().max(6) + 2;
+    let heights = format::exact(highest).len().max(6) + nodes::PARENTHESES;
     move |ctx, node| {
         let (theme, sync) = (ctx.theme, &node.sync);
         let (_, word, state_style) = ctx.node_state(node);

@@ -149,9 +149,12 @@ pub(crate) fn header(ctx: &mut RenderContext<'_>, area: Rect, indent: usize, col
 }
 
 pub(crate) fn row<const N: usize>(writer: &mut LineWriter<'_>, theme: &Theme, columns: &[Column; N], cells: [Cell<'_>; N]) {
+    // A text ends with a gap, so the number after it can fill its column.
+    let mut is_after_text = false;
     for (column, cell) in columns.iter().zip(cells).filter(|(column, _)| column.width > 0) {
         let room = column.width - 1;
         match cell.content {
+            Content::Text(text, style) if column.is_number && is_after_text => writer.right(column.width, &text, style),
             Content::Text(text, style) if column.is_number => writer.skip(1).right(room, &text, style),
             Content::Text(text, style) => writer.left(room, &text, style).skip(1),
             Content::Bar(value, max, style) => writer.skip(1).bar(room, value, max, style, theme.border),
@@ -173,6 +176,7 @@ pub(crate) fn row<const N: usize>(writer: &mut LineWriter<'_>, theme: &Theme, co
                 writer.skip(indent).sparkline(columns, &values, max, style).skip(column.width.saturating_sub(indent + columns))
             }
         };
+        is_after_text = !column.is_number;
     }
 }
 
