@@ -7,14 +7,12 @@
 mod events;
 mod files;
 mod limit;
-#[cfg(feature = "rpc")]
 mod tail;
 mod writer;
 
 pub(crate) use events::EventLog;
 pub use events::event;
 pub use files::LOG_FILES;
-#[cfg(feature = "rpc")]
 pub(crate) use tail::last_lines;
 
 pub use crate::live_run::SetLevel;
