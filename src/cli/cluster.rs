@@ -6,29 +6,24 @@ use crate::error::CliError;
 use crate::output::guard::Files;
 use crate::output::report::ReportArguments;
 use crate::program::{ProgramArguments, Protocols};
-use crate::session::cluster::Cluster;
-use crate::session::cluster_directory::{ClusterDirectory, Description};
+use crate::session::cluster::{self, ClusterSettings};
+use crate::session::cluster_directory::Description;
 use crate::session::display::DisplayArguments;
 use crate::session::rpc::ClusterServer;
-use crate::session::{signals, start_runtime, thread_count};
+use crate::session::{SessionPlan, signals, start_runtime, thread_count};
 use crate::shutdown::Shutdown;
 use crate::study;
 use crate::study::seed_list::Seeds;
 use crate::study::shrink::Shrink;
-use rumormill_node::net::bind_tcp;
 use rumormill_node::proto::ProtocolFactories;
 use rumormill_scenario::preset::{EngineKind, TransportKind};
 use rumormill_scenario::values::shell;
 use rumormill_scenario::{DEFAULT, Preset, Speed, preset_change};
-use std::net::{Ipv4Addr, SocketAddr, UdpSocket};
 use std::num::NonZeroUsize;
 use std::path::PathBuf;
 use std::process::ExitCode;
-use std::sync::Arc;
-use std::time::{Duration, Instant};
-
-/// How long a port of `--port` may take to become free.
-const PORT_PATIENCE: Duration = Duration::from_secs(1);
+use std::time::Duration;
+use tokio::runtime::Handle;
 
 #[derive(Debug, clap::Args)]
 #[command(after_help = EXAMPLES)]
@@ -141,73 +136,80 @@ pub(super) fn junit_file() -> Option<PathBuf> {
     Some(paths::expand_text(&path).into())
 }
 
-pub(super) fn run(arguments: ClusterArguments, protocols: ProtocolFactories, shutdown: Shutdown) -> Result<ExitCode, CliError> {
-    let mut protocols = Protocols::new(protocols, &arguments.programs, &shutdown);
-    protocols.is_watched = arguments.shows_messages();
-    if arguments.processes && !protocols.is_empty() {
-        return Err(CliError::Usage(
-            "--processes: custom protocols run only with all nodes in one process. Omit --processes".to_owned(),
-        ));
-    }
-    let mut preset = arguments.find_preset()?;
-    if let Some(seed) = arguments.seed {
-        preset = preset.with_seed(seed)?;
-    }
-    protocols.check_needs(&preset)?;
+/// What `rumormill cluster` does with its preset.
+#[derive(Clone, Copy)]
+enum Mode<'a> {
+    Once,
+    /// Runs it with each of these seeds, and compares the results.
+    Seeds(&'a Seeds),
+    /// Searches for a seed that fails, and simplifies that run.
+    Shrink,
+}
+
+pub(super) fn run(arguments: &ClusterArguments, protocols: ProtocolFactories, shutdown: &Shutdown) -> Result<ExitCode, CliError> {
+    let protocols = arguments.protocols(protocols, shutdown)?;
+    let preset = arguments.checked_preset(&protocols)?;
+
     // The runtime's threads handle signals and sockets, and this one runs the scenario.
     let runtime = start_runtime(thread_count())?;
     let _context = runtime.enter();
-    // Before any node runs, a signal can end the process at once: the first blocks of a long chain take a while.
-    let listens_first = arguments.processes || arguments.seeds.is_some() || arguments.shrink;
-    if listens_first {
-        signals::listen(shutdown.clone())?;
+    let settings = arguments.settings(&preset, &protocols, runtime.handle());
+
+    match arguments.mode() {
+        Mode::Once => {
+            arguments.display.check()?;
+            cluster::run(&settings, &preset, shutdown)
+        }
+        Mode::Seeds(seeds) => {
+            signals::listen(shutdown.clone())?;
+            study::seeds::run(&settings, &preset, seeds, arguments.jobs, shutdown)
+        }
+        Mode::Shrink => {
+            signals::listen(shutdown.clone())?;
+            arguments.shrink(&preset, &protocols).run(&shutdown.flag)
+        }
     }
-    let inputs =
-        Files::default().reads(arguments.programs.files()).reads_preset(arguments.preset.as_deref().unwrap_or(DEFAULT), &preset);
-    arguments.reports.check(inputs.writes("--record", arguments.record.as_deref()))?;
-    let implied = arguments.data_dir.as_ref().map(|_| EngineKind::Sockets);
-    preset.engine = arguments.engine.or(implied).unwrap_or(preset.engine);
-    preset.transport = arguments.transport.unwrap_or(preset.transport);
-    arguments.check(&preset)?;
-    if arguments.shrink {
-        let seeds = arguments.seeds.as_ref().map_or(std::slice::from_ref(&preset.seed), Seeds::all);
-        let ClusterArguments { duration, jobs, .. } = arguments;
-        let search_command = arguments.without_shrink();
-        return Shrink { preset: &preset, seeds, duration, jobs, protocols: &protocols, search_command }.run(&shutdown.flag);
-    }
-    if arguments.seeds.is_none() {
-        arguments.display.check()?;
-    }
-    let (directory, port) = arguments.open_directory(&preset)?;
-    if let Some(directory) = &directory {
-        preset = directory.preset.clone();
-    }
-    let cluster = Cluster {
-        protocols: &protocols,
-        runtime: runtime.handle(),
-        processes: arguments.processes,
-        duration: arguments.duration,
-        speed: arguments.speed,
-        record: arguments.record.as_deref(),
-        keep: arguments.keep,
-        rpc: arguments.server(&preset),
-        directory,
-        port,
-        readonly: arguments.readonly,
-        reports: &arguments.reports,
-        display: &arguments.display,
-    };
-    if let Some(seeds) = &arguments.seeds {
-        return study::seeds::run(&cluster, &preset, seeds, arguments.jobs, &shutdown);
-    }
-    let backend = cluster.create_backend(&preset)?;
-    if !listens_first {
-        signals::listen(shutdown.clone())?;
-    }
-    cluster.run(&preset, backend, &shutdown)
 }
 
 impl ClusterArguments {
+    const fn mode(&self) -> Mode<'_> {
+        match &self.seeds {
+            _ if self.shrink => Mode::Shrink,
+            Some(seeds) => Mode::Seeds(seeds),
+            None => Mode::Once,
+        }
+    }
+
+    /// The protocols that are compiled into the program, and those of `--protocol`.
+    fn protocols(&self, compiled: ProtocolFactories, shutdown: &Shutdown) -> Result<Protocols, CliError> {
+        let mut protocols = Protocols::new(compiled, &self.programs, shutdown);
+        protocols.is_watched = self.shows_messages();
+        if self.processes && !protocols.is_empty() {
+            let error = "--processes: custom protocols run only with all nodes in one process. Omit --processes";
+            return Err(CliError::Usage(error.to_owned()));
+        }
+        Ok(protocols)
+    }
+
+    /// The preset with all changes from the arguments. Fails unless it suits the protocols, the files and the other arguments.
+    fn checked_preset(&self, protocols: &Protocols) -> Result<Preset, CliError> {
+        let mut preset = self.find_preset()?;
+        if let Some(seed) = self.seed {
+            preset = preset.with_seed(seed)?;
+        }
+        protocols.check_needs(&preset)?;
+
+        let name = self.preset.as_deref().unwrap_or(DEFAULT);
+        let inputs = Files::default().reads(self.programs.files()).reads_preset(name, &preset);
+        self.reports.check(inputs.writes("--record", self.record.as_deref()))?;
+
+        let implied_engine = self.data_dir.as_ref().map(|_| EngineKind::Sockets);
+        preset.engine = self.engine.or(implied_engine).unwrap_or(preset.engine);
+        preset.transport = self.transport.unwrap_or(preset.transport);
+        self.check(&preset)?;
+        Ok(preset)
+    }
+
     /// The named preset, or else the one of the data directory, with the changes of `--set`.
     fn find_preset(&self) -> Result<Preset, CliError> {
         if let (None, Some(path)) = (&self.preset, &self.data_dir)
@@ -222,29 +224,38 @@ impl ClusterArguments {
         Ok(preset)
     }
 
+    fn settings<'a>(&'a self, preset: &Preset, protocols: &'a Protocols, runtime: &'a Handle) -> ClusterSettings<'a> {
+        ClusterSettings {
+            protocols,
+            runtime,
+            processes: self.processes,
+            duration: self.duration,
+            speed: self.speed,
+            keep: self.keep,
+            rpc: self.server(preset),
+            data_dir: self.data_dir.as_deref(),
+            port: self.port,
+            readonly: self.readonly,
+            reports: &self.reports,
+            session: self.session(),
+        }
+    }
+
+    fn session(&self) -> SessionPlan<'_> {
+        SessionPlan::new(&self.display, self.record.as_deref())
+    }
+
+    fn shrink<'a>(&'a self, preset: &'a Preset, protocols: &'a Protocols) -> Shrink<'a> {
+        let seeds = self.seeds.as_ref().map_or(std::slice::from_ref(&preset.seed), Seeds::all);
+        Shrink { preset, seeds, duration: self.duration, jobs: self.jobs, protocols, search_command: self.without_shrink() }
+    }
+
     /// The user's command, as one that only runs its seeds.
     fn without_shrink(&self) -> String {
         let words = std::env::args_os().skip(1).map(|word| word.to_string_lossy().into_owned());
         let words: Vec<_> = words.filter(|word| word != "--shrink").collect();
         let headless = if self.seeds.is_none() && self.display.format().is_none() { " --headless" } else { "" };
         format!("rumormill {}{headless}", shell::join(&words))
-    }
-
-    /// Opens the data directory, if there is one. Also returns the port of the first node, which the directory remembers.
-    fn open_directory(&self, preset: &Preset) -> Result<(Option<Arc<ClusterDirectory>>, Option<u16>), CliError> {
-        let Some(path) = &self.data_dir else {
-            check_ports(self.port, preset.nodes.count as usize, preset)?;
-            return Ok((None, self.port));
-        };
-
-        let directory = ClusterDirectory::open(path, preset)?;
-        let Description { first_port: stored, network, .. } = directory.description();
-        let port = self.port.or(stored);
-        check_ports(port, network.map_or(preset.nodes.count as usize, |network| network.ports().len()), preset)?;
-        if port != stored {
-            directory.update(|description| description.first_port = port).map_err(CliError::Runtime)?;
-        }
-        Ok((Some(Arc::new(directory)), port))
     }
 
     fn server(&self, preset: &Preset) -> Option<ClusterServer> {
@@ -259,9 +270,11 @@ impl ClusterArguments {
 
     /// Whether anybody can see the messages of custom protocols.
     fn shows_messages(&self) -> bool {
-        let is_followed =
-            self.display.shows_messages() || self.record.is_some() || self.rpc.is_some() || self.wants_default_server();
-        is_followed && self.seeds.is_none() && !self.shrink || self.reports.is_page()
+        let is_followed = match self.mode() {
+            Mode::Once => self.session().shows_messages() || self.rpc.is_some() || self.wants_default_server(),
+            Mode::Seeds(_) | Mode::Shrink => false,
+        };
+        is_followed || self.reports.is_page()
     }
 
     /// Rejects arguments that the preset or the engine does not support.
@@ -289,32 +302,4 @@ impl ClusterArguments {
         };
         Err(CliError::Usage(error))
     }
-}
-
-/// Checks that this many ports from `first` on exist and are free, so that no node is missing from the start.
-fn check_ports(first: Option<u16>, count: usize, preset: &Preset) -> Result<(), CliError> {
-    let Some(first) = first else { return Ok(()) };
-    let last = usize::from(first) + count.saturating_sub(1);
-    let Ok(last) = u16::try_from(last) else {
-        return Err(CliError::Usage(format!(
-            "--port {first}: {count} nodes would need ports up to {last}, but the highest is 65535"
-        )));
-    };
-
-    // The processes of a killed cluster hold their ports for a moment.
-    let deadline = Instant::now() + PORT_PATIENCE;
-    for port in first..=last {
-        let address = SocketAddr::from((Ipv4Addr::LOCALHOST, port));
-        let bind = || {
-            if preset.transport == TransportKind::Quic { UdpSocket::bind(address).map(drop) } else { bind_tcp(address).map(drop) }
-        };
-        while let Err(error) = bind() {
-            if Instant::now() >= deadline {
-                let error = format!("--port {first}: a node cannot listen on port {port}: {error}. Choose another --port");
-                return Err(CliError::Runtime(error));
-            }
-            std::thread::sleep(PORT_PATIENCE / 20);
-        }
-    }
-    Ok(())
 }

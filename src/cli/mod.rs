@@ -39,7 +39,7 @@ pub use crate::error::CliError;
 use crate::config::paths;
 use crate::output::{check_stdout, has_lost_output, write_stderr};
 use crate::shutdown::{self, Shutdown};
-use clap::{CommandFactory, FromArgMatches, Parser};
+use clap::{ArgMatches, CommandFactory, FromArgMatches, Parser};
 use rumormill_node::net::open_files;
 use rumormill_node::proto::ProtocolFactories;
 use rumormill_scenario::CHILD_COMMAND;
@@ -176,31 +176,54 @@ pub fn main() -> ExitCode {
 ///
 /// All subcommands and options work, such as `cluster mesh-16`, except `cluster --processes`.
 pub fn main_with(protocols: ProtocolFactories) -> ExitCode {
+    let matches = parse_or_exit();
+    let arguments = Arguments::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
+
+    // Commands that know what they need say so if that is too much.
+    open_files::raise(open_files::USUAL);
+    let shutdown = Shutdown::new();
+    shutdown::install_panic_hook(shutdown.clone());
+
+    let result = run(arguments.subcommand, &matches, protocols, shutdown);
+
+    // A thread that still waits for a program has not dropped it.
+    crate::program::end_all();
+    let exit_code = result.unwrap_or_else(|error| {
+        write_stderr(format_args!("error: {error}"));
+        error.exit_code()
+    });
+    if has_lost_output() { ExitCode::FAILURE } else { exit_code }
+}
+
+/// Prints and exits on an invalid argument, `--help` and `--version`.
+fn parse_or_exit() -> ArgMatches {
     let matches = help::group_commands(paths::expand_arguments(Arguments::command())).try_get_matches();
     let is_only_help = matches.as_ref().is_err_and(|error| !error.use_stderr());
     if !is_only_help && let Some(path) = cluster::junit_file() {
         crate::output::junit::void(&path);
     }
 
-    // On an invalid argument, `--help` and `--version` clap prints, and the program exits here.
-    let matches = matches.unwrap_or_else(|error| {
+    matches.unwrap_or_else(|error| {
         let printed = error.print().and_then(|()| io::stdout().flush());
         if !error.use_stderr() {
             check_stdout(printed);
         }
         std::process::exit(if has_lost_output() { 1 } else { error.exit_code() })
-    });
-    let arguments = Arguments::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
-    // Commands that know what they need say so if that is too much.
-    open_files::raise(open_files::USUAL);
-    let shutdown = Shutdown::new();
-    shutdown::install_panic_hook(shutdown.clone());
-    let result = match arguments.subcommand {
+    })
+}
+
+fn run(
+    subcommand: Subcommand,
+    matches: &ArgMatches,
+    protocols: ProtocolFactories,
+    shutdown: Shutdown,
+) -> Result<ExitCode, CliError> {
+    match subcommand {
         Subcommand::Node(arguments) => {
-            let matches = matches.subcommand().map_or(&matches, |(_, matches)| matches);
+            let matches = matches.subcommand().map_or(matches, |(_, matches)| matches);
             node::run(*arguments, matches, protocols, shutdown)
         }
-        Subcommand::Cluster(arguments) => cluster::run(arguments, protocols, shutdown),
+        Subcommand::Cluster(arguments) => cluster::run(&arguments, protocols, &shutdown),
         Subcommand::Sweep(arguments) => sweep::run(&arguments, protocols, &shutdown),
         #[cfg(feature = "rpc")]
         Subcommand::Status(arguments) => status::run(&arguments),
@@ -234,14 +257,7 @@ pub fn main_with(protocols: ProtocolFactories) -> ExitCode {
         Subcommand::Completions(arguments) => Ok(generate::completions(&arguments)),
         Subcommand::Man(arguments) => generate::manual(&arguments),
         Subcommand::NodeChild => crate::session::cluster::run_child(shutdown),
-    };
-    // A thread that still waits for a program has not dropped it.
-    crate::program::end_all();
-    let exit_code = result.unwrap_or_else(|error| {
-        write_stderr(format_args!("error: {error}"));
-        error.exit_code()
-    });
-    if has_lost_output() { ExitCode::FAILURE } else { exit_code }
+    }
 }
 
 #[cfg(test)]

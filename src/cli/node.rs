@@ -5,7 +5,7 @@ use crate::config::{ConfigArguments, Configuration, NetworkName, data_directorie
 use crate::error::CliError;
 use crate::output::{write_stderr, write_stdout};
 use crate::program::{ProgramArguments, Protocols};
-use crate::session::node::{self, OutputArguments};
+use crate::session::node::{self, NodeProtocols, RunArguments};
 use crate::session::situation::SituationArguments;
 use crate::shutdown::Shutdown;
 use clap::ArgMatches;
@@ -28,7 +28,7 @@ pub(super) struct NodeArguments {
     print_id: bool,
 
     #[command(flatten)]
-    output: OutputArguments,
+    run: RunArguments,
 }
 
 const EXAMPLES: &str = "\
@@ -91,9 +91,11 @@ pub(super) fn run(
         write_stdout(&format!("{}\n", node::stored_id(&configuration.settings)?));
         return Ok(ExitCode::SUCCESS);
     }
+
     let protocols = Protocols::new(protocols, &arguments.programs, &shutdown);
-    let result = node::run(configuration, &arguments.output, (&protocols.for_run(None), &arguments.situation), shutdown);
-    if !arguments.output.display.prints_warnings() {
+    let for_node = NodeProtocols { factories: protocols.for_run(None), situation: &arguments.situation };
+    let result = node::run(&configuration, &arguments.run, for_node, &shutdown);
+    if !arguments.run.display.prints_warnings() {
         protocols.print_warnings();
     }
     protocols.check().and(result)

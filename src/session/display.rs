@@ -89,11 +89,6 @@ impl DisplayArguments {
         Ok(options)
     }
 
-    /// Whether it has the messages of custom protocols.
-    pub(crate) fn shows_messages(&self) -> bool {
-        self.format().is_none_or(|format| format == Format::Plain && self.line_level() == LogLevel::Trace)
-    }
-
     /// Lines for standard output, with the events that a log with `--log-level` contains.
     pub(crate) fn lines(&self, format: Format, run: &RunInfo) -> Lines<BufWriter<Stdout>> {
         Lines::new(BufWriter::new(io::stdout()), format, Names::of_run(run))

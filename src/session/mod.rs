@@ -2,6 +2,16 @@
 //!
 //! A single node, a cluster, `watch` and a replay share this. Each follower has its own bounded queue and thread, so none of them
 //! delays a node; a simulation waits for them instead. A signal, a key, a closed pipe or a panic triggers the one shutdown.
+//!
+//! A `node` and a `cluster` run in the same five steps, and each of the steps has a part that they share:
+//!
+//! | Step | Shared part |
+//! |---|---|
+//! | Plan: decide everything that the settings allow, without I/O | `SessionPlan` |
+//! | Open what takes the events of the nodes | `Session::open` |
+//! | Start the nodes, the RPC server and the display | `Session::show` |
+//! | Serve commands until the shutdown | `Outputs::control` |
+//! | Stop the nodes first, so that their last events arrive | `Session::close` |
 
 pub(crate) mod cluster;
 pub(crate) mod cluster_directory;
@@ -11,6 +21,7 @@ mod journal;
 pub(crate) mod lesson;
 pub mod log;
 pub(crate) mod node;
+mod plan;
 pub(crate) mod replay;
 #[cfg_attr(not(feature = "rpc"), allow(dead_code, reason = "for `watch` and `status`"))]
 pub(crate) mod roster;
@@ -18,22 +29,21 @@ pub(crate) mod rpc;
 mod runtime;
 pub(crate) mod signals;
 pub(crate) mod situation;
-mod traffic;
 
 pub use crate::live_run::{EventLine, LiveRun, RunClock, SNAPSHOT_INTERVAL, SnapshotSlot};
+pub(crate) use plan::SessionPlan;
 pub(crate) use runtime::{start_runtime, thread_count};
 
 use crate::error::CliError;
 use crate::output::{check_stdout, is_lost, report_lost_output, write_stderr};
 use crate::shutdown::{Reason, Shutdown};
-use display::{DisplayArguments, start_dashboard, wait_for_threads};
+use display::{start_dashboard, wait_for_threads};
 use rumormill_node::proto::{EventSink, Time};
 use rumormill_node::util::lock;
 use rumormill_scenario::recording::Recorder;
 use rumormill_scenario::state::model::{Abilities, LogLevel, Snapshot, UserCommand};
 use rumormill_scenario::state::{EventQueue, Format, Lines, RunEvent, RunInfo, affects_lines};
 use std::io::{self, Write};
-use std::path::Path;
 use std::sync::atomic::AtomicBool;
 use std::sync::mpsc::{Receiver, channel};
 use std::sync::{Arc, Mutex};
@@ -69,11 +79,6 @@ impl Outputs {
         state.into_iter().chain(lines).chain(lock(&self.recorder).as_ref().map(Recorder::sink)).collect()
     }
 
-    /// Whether there is a dashboard, an RPC server or a recording.
-    pub(crate) fn records_state(&self) -> bool {
-        self.state.is_some() || lock(&self.recorder).is_some()
-    }
-
     /// Reports a change that no event reports.
     pub(crate) fn control(&self, control: RunEvent) {
         self.control_at(self.clock.now(), control);
@@ -106,67 +111,54 @@ impl Outputs {
 pub(crate) struct Session {
     pub info: RunInfo,
     pub outputs: Arc<Outputs>,
-    /// The format of the lines; `None`: there is a dashboard.
-    pub format: Option<Format>,
-    /// The run goes on if its lines cannot be written, as on a full disk.
-    pub survives_lost_lines: bool,
-    /// The run has to end without anybody pressing a key, so its dashboard goes on from pauses by itself.
-    pub is_unattended: bool,
     /// Disconnected when the last thread ends that uses the terminal.
     ended: Option<Receiver<()>>,
 }
 
 impl Session {
     /// Opens everything but the display. `on_recording_failed` gets the reason when a recording ends early.
-    pub(crate) fn new(
+    pub(crate) fn open(
+        plan: &SessionPlan<'_>,
         info: RunInfo,
         clock: RunClock,
-        display: &DisplayArguments,
-        record: Option<&Path>,
-        has_subscribers: bool,
         on_recording_failed: impl FnOnce(&str) + Send + 'static,
     ) -> Result<Self, CliError> {
-        let format = display.format();
-        let recorder = record.map(|path| {
-            let recorder = Recorder::create(path, &info, |warning| {
+        let mut recorder = None;
+        if let Some(path) = plan.record {
+            let created = Recorder::create(path, &info, |warning| {
                 write_stderr(format_args!("warning: {warning}"));
                 on_recording_failed(warning);
             });
-            recorder.map_err(|error| CliError::Runtime(format!("--record {}: {error}", path.display())))
-        });
-        let recorder = Mutex::new(recorder.transpose()?);
-        let state = (format.is_none() || has_subscribers).then(|| LiveRun::start(info.clone(), clock.clone(), has_subscribers));
-        let state = state.transpose().map_err(CliError::thread)?;
-        let lines = format.is_some().then(|| clock.queue());
-        let line_level = (format == Some(Format::Plain)).then(|| display.line_level());
-        Ok(Self {
-            info,
-            outputs: Arc::new(Outputs { clock, state, lines, line_level, recorder }),
-            format,
-            survives_lost_lines: false,
-            is_unattended: false,
-            ended: None,
-        })
-    }
+            recorder = Some(created.map_err(|error| CliError::Runtime(format!("--record {}: {error}", path.display())))?);
+        }
 
-    /// Whether anybody reads the counters of connections and messages. Plain log lines do not contain them.
-    pub(crate) fn reads_traffic(&self) -> bool {
-        self.format != Some(Format::Plain) || self.outputs.records_state()
+        let mut state = None;
+        if plan.has_state() {
+            state = Some(LiveRun::start(info.clone(), clock.clone(), plan.has_subscribers).map_err(CliError::thread)?);
+        }
+
+        let lines = plan.format.is_some().then(|| clock.queue());
+        let line_level = (plan.format == Some(Format::Plain)).then(|| plan.display.line_level());
+        let outputs = Outputs { clock, state, lines, line_level, recorder: Mutex::new(recorder) };
+        Ok(Self { info, outputs: Arc::new(outputs), ended: None })
     }
 
     /// Starts the dashboard or prints lines, in threads, so that a slow terminal or pipe does not delay a node.
     pub(crate) fn show(
         &mut self,
-        display: &DisplayArguments,
+        plan: &SessionPlan<'_>,
         controls: Abilities,
         on_command: impl Fn(UserCommand) + Send + 'static,
         shutdown: Shutdown,
     ) -> Result<(), CliError> {
         let (guard, ended) = channel();
         self.ended = Some(ended);
-        if let Some((format, queue)) = self.format.zip(self.outputs.lines.clone()) {
-            let (lines, info) = (display.lines(format, &self.info), self.info.clone());
-            let (clock, survives) = (self.outputs.clock.clone(), self.survives_lost_lines);
+
+        if let Some((format, queue)) = plan.format.zip(self.outputs.lines.clone()) {
+            let lines = plan.display.lines(format, &self.info);
+            let info = self.info.clone();
+            let clock = self.outputs.clock.clone();
+            let survives = plan.survives_lost_lines;
             let print = move || {
                 check_stdout(print_lines(lines, format, &info, &clock, &queue, survives));
                 shutdown.trigger(Reason::OutputClosed);
@@ -174,9 +166,9 @@ impl Session {
             };
             thread::Builder::new().name("lines".into()).spawn(print).map_err(CliError::thread)?;
         } else if let Some(state) = &self.outputs.state {
-            let mut options = display.dashboard_options()?;
-            options.autoplay = self.is_unattended;
-            let slot = state.draw(&self.info, controls, display.log_level());
+            let mut options = plan.display.dashboard_options()?;
+            options.autoplay = plan.is_unattended;
+            let slot = state.draw(&self.info, controls, plan.display.log_level());
             start_dashboard(options, slot, shutdown, guard, on_command).map_err(CliError::thread)?;
         }
         Ok(())

@@ -1,6 +1,5 @@
 //! Starts the RPC server of a session, and keeps servers off the ports that nodes need.
 
-use crate::config::Settings;
 use crate::error::CliError;
 use crate::output::write_stderr;
 use crate::rpc::{self, Endpoint, ListenAddress, NodeIdentity, PORT_OFFSET, RpcDirectory, RpcServer};
@@ -14,18 +13,20 @@ use std::net::{Ipv4Addr, SocketAddr};
 use std::path::Path;
 
 /// Starts the server of a single node. If that is impossible, as in a build without it, the node reports that and runs without it.
+/// `wanted` is the address that the user has chosen for the node's peers.
 pub(crate) fn start_for_node(
     listen: ListenAddress,
     context: rpc::Context,
-    settings: &Settings,
+    name: Option<String>,
+    wanted: SocketAddr,
     node: &Node,
     data_directory: Option<&Path>,
 ) -> Result<Option<RpcServer>, CliError> {
     let failed = |error| CliError::Runtime(format!("--rpc-port: cannot listen on {}: {error}", listen.address));
-    let identity = NodeIdentity { name: settings.name.as_ref().map(|name| name.0.clone()), id: node.id().to_string() };
+    let identity = NodeIdentity { name, id: node.id().to_string() };
     let directory = data_directory.map_or_else(RpcDirectory::temporary, RpcDirectory::of_node).identified_as(identity);
-    let chosen = public_address(settings, node);
-    let listener = listen.bind_for(settings.port).map_err(failed)?;
+    let chosen = public_address(wanted, node);
+    let listener = listen.bind_for(wanted.port()).map_err(failed)?;
     match RpcServer::start(listener, chosen, directory, context) {
         Ok(server) => {
             server.set_wanted_port(listen.address.port(), listen.any_port);
@@ -41,8 +42,8 @@ pub(crate) fn start_for_node(
 }
 
 /// The address by which commands name a node: that with the port that the user chose.
-pub(super) fn public_address(settings: &Settings, node: &Node) -> Option<SocketAddr> {
-    Some(settings.listen_address()).filter(|address| address.port() != 0).or(node.address())
+pub(super) fn public_address(wanted: SocketAddr, node: &Node) -> Option<SocketAddr> {
+    Some(wanted).filter(|address| address.port() != 0).or(node.address())
 }
 
 /// Why a cluster has a server.

@@ -6,12 +6,12 @@ use super::seed_list::Seeds;
 use crate::error::CliError;
 use crate::output::progress::replace_line;
 use crate::output::{report, write_stderr, write_stdout};
-use crate::session::cluster::{Cluster, exit_code};
+use crate::session::cluster::{ClusterPlan, ClusterSettings, backend_for_seed, exit_code};
 use crate::shutdown::{Reason, Shutdown};
 use rumormill_scenario::report::{NOTHING_CHECKED, RunReport, junit_suite_without_result};
 use rumormill_scenario::state::Format;
 use rumormill_scenario::values::format::plural;
-use rumormill_scenario::{Outcome, Plan, Preset, Readers, RunListener};
+use rumormill_scenario::{Outcome, Preset, RunListener};
 use std::collections::BTreeMap;
 use std::fs::File;
 use std::num::NonZeroUsize;
@@ -22,7 +22,7 @@ use std::time::Duration;
 
 /// Runs a preset with several seeds, in a simulation on all cores. If it is ended early, it reports the runs that are complete.
 pub(crate) fn run(
-    cluster: &Cluster<'_>,
+    cluster: &ClusterSettings<'_>,
     preset: &Preset,
     seeds: &Seeds,
     jobs: Option<NonZeroUsize>,
@@ -30,7 +30,7 @@ pub(crate) fn run(
 ) -> Result<ExitCode, CliError> {
     let count = seeds.all().len() as u64;
     let progress = Arc::new(AtomicU64::new(0));
-    let work = |seed: u64| run_seed(cluster, &preset.with_seed(seed)?, &progress, shutdown).map(|run| (seed, run));
+    let work = |seed: u64| run_seed(cluster, preset.with_seed(seed)?, &progress, shutdown).map(|run| (seed, run));
 
     let mut results = Results::new(cluster, preset, shutdown);
     // Runs are shown in the order of their seeds, and wait for earlier ones.
@@ -63,23 +63,19 @@ pub(crate) fn run(
 }
 
 fn run_seed(
-    cluster: &Cluster<'_>,
-    preset: &Preset,
+    cluster: &ClusterSettings<'_>,
+    preset: Preset,
     progress: &Arc<AtomicU64>,
     shutdown: &Shutdown,
 ) -> Result<FinishedRun, CliError> {
     let _context = cluster.runtime.enter();
     let protocols = cluster.protocols.for_one_of_many();
-    let own = Cluster { protocols: &protocols, directory: None, ..*cluster };
-
-    let mut plan = Plan::new(preset);
-    own.reports.prepare(&mut plan, !protocols.is_empty());
-    let readers = Readers { charts: own.reports.has_report(), ..Readers::default() };
-    let settings = own.run_settings(preset, &plan, true, readers);
-    let mut backend = own.create_backend(preset)?;
+    let settings = ClusterSettings { protocols: &protocols, ..*cluster };
+    let plan = ClusterPlan::for_seed(&settings, preset);
+    let mut backend = backend_for_seed(&settings, &plan.preset)?;
 
     let listener = Arc::new(SeedProgress { all: Arc::clone(progress), own: AtomicU64::new(0) });
-    let run = runs::finish(backend.as_mut(), preset, &plan, settings, listener.clone(), &shutdown.flag);
+    let run = runs::finish(backend.as_mut(), &plan.preset, &plan.scenario, plan.runner, listener.clone(), &shutdown.flag);
     listener.set(100);
     cluster.protocols.check()?;
     Ok(run.unless_killed(&protocols))
@@ -87,7 +83,7 @@ fn run_seed(
 
 /// Prints the runs that have ended, and collects them for the table and the files.
 struct Results<'a> {
-    cluster: &'a Cluster<'a>,
+    cluster: &'a ClusterSettings<'a>,
     preset: &'a Preset,
     shutdown: &'a Shutdown,
     reports: Vec<RunReport>,
@@ -100,7 +96,7 @@ struct Results<'a> {
 }
 
 impl<'a> Results<'a> {
-    fn new(cluster: &'a Cluster<'a>, preset: &'a Preset, shutdown: &'a Shutdown) -> Self {
+    fn new(cluster: &'a ClusterSettings<'a>, preset: &'a Preset, shutdown: &'a Shutdown) -> Self {
         Self {
             cluster,
             preset,
@@ -115,7 +111,7 @@ impl<'a> Results<'a> {
     }
 
     fn is_json(&self) -> bool {
-        self.cluster.display.format() == Some(Format::Json)
+        self.cluster.session.format == Some(Format::Json)
     }
 
     fn add(&mut self, seed: u64, run: FinishedRun) {

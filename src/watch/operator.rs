@@ -4,7 +4,7 @@ use super::dashboard::{RemoteNodes, Watch, pass_on};
 use super::remote::own_nodes;
 use crate::error::CliError;
 use crate::output::{report, write_stderr};
-use crate::session::{RunClock, Session, signals};
+use crate::session::{RunClock, Session, SessionPlan, signals};
 use crate::shutdown::Shutdown;
 use rumormill_scenario::class::Aggregator;
 use rumormill_scenario::state::model::{Abilities, RunKind};
@@ -27,14 +27,15 @@ pub(crate) async fn run(watch: &Watch<'_>, shutdown: Shutdown) -> Result<ExitCod
         kind: RunKind::Watch,
         ..RunInfo::default()
     };
-    let mut session = Session::new(info, RunClock::default(), watch.display, watch.record, false, |_| {})?;
+    let plan = SessionPlan::new(watch.display, watch.record);
+    let mut session = Session::open(&plan, info, RunClock::default(), |_| {})?;
     let outputs = Arc::clone(&session.outputs);
     let events = tee(outputs.sinks());
     let aggregator = Aggregator::new(move |record| pass_on(record, &events, &outputs), 0, system_time);
 
     let finds_nodes = watch.nodes.is_empty();
     let names = if finds_nodes { own_nodes() } else { watch.nodes.to_vec() };
-    if names.is_empty() && session.format.is_some() {
+    if names.is_empty() && !plan.has_dashboard() {
         write_stderr(format_args!("no node of yours runs on this machine yet: start one with `rumormill node`"));
     }
     let abilities = Abilities { peers: true, joining: finds_nodes || names.len() > 1, ..Abilities::default() };
@@ -42,7 +43,7 @@ pub(crate) async fn run(watch: &Watch<'_>, shutdown: Shutdown) -> Result<ExitCod
 
     let (sender, mut commands) = mpsc::unbounded_channel();
     // A command can arrive after the run has ended.
-    session.show(watch.display, abilities, move |command| drop(sender.send(command)), shutdown.clone())?;
+    session.show(&plan, abilities, move |command| drop(sender.send(command)), shutdown.clone())?;
     remote.follow();
     if finds_nodes {
         remote.follow_new();

@@ -4,7 +4,7 @@ use super::dashboard::{RemoteNodes, Watch, pass_on};
 use crate::error::CliError;
 use crate::output::{report, write_stderr};
 use crate::page;
-use crate::session::{Outputs, RunClock, Session, signals, thread_count};
+use crate::session::{Outputs, RunClock, Session, SessionPlan, signals, thread_count};
 use crate::shutdown::Shutdown;
 use crate::timer;
 use rumormill_node::Node;
@@ -45,13 +45,14 @@ pub(crate) async fn run(watch: &Watch<'_>, port: u16, shutdown: Shutdown) -> Res
         ..RunInfo::default()
     };
     // A class follows its own state, even without a dashboard.
-    let mut session = Session::new(info, RunClock::default(), watch.display, watch.record, true, |_| {})?;
+    let plan = SessionPlan { has_subscribers: true, ..SessionPlan::new(watch.display, watch.record) };
+    let mut session = Session::open(&plan, info, RunClock::default(), |_| {})?;
     let mut teacher = Teacher::start(watch, port, &mut session).await?;
 
     let abilities = Abilities { peers: true, joining: true, faults: true, ..Abilities::default() };
     let (sender, mut commands) = mpsc::unbounded_channel();
     // A command can arrive after the run has ended.
-    session.show(watch.display, abilities, move |command| drop(sender.send(command)), shutdown.clone())?;
+    session.show(&plan, abilities, move |command| drop(sender.send(command)), shutdown.clone())?;
     teacher.remote.follow();
 
     let mut shut_down = pin!(shutdown.wait());
@@ -179,7 +180,7 @@ fn invite(watch: &Watch<'_>, port: u16, session: &mut Session) -> Result<(), Cli
             let host = address.map_or_else(|| "HOST".to_owned(), |address| address.to_string());
             let link = format!("http://{host}:{page}/#join={port}");
             text.push_str(&format!("\nOr open {link} in a browser"));
-            let code = session.format.is_none().then(|| page::qr_code(&link));
+            let code = watch.display.format().is_none().then(|| page::qr_code(&link));
             session.info.about = [text.clone(), code.unwrap_or_default()].join("\n");
         }
         Err(error) if watch.page.is_some() => return Err(error),

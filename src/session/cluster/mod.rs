@@ -1,0 +1,88 @@
+//! Runs the nodes of a preset: in a simulation, in this process, or in one process each. [`run`] lists the steps.
+
+mod backend;
+mod child;
+mod listener;
+mod plan;
+mod running;
+mod site;
+mod verdict;
+
+pub(crate) use child::run_child;
+pub(crate) use plan::ClusterPlan;
+pub(crate) use verdict::{INTERRUPTED, exit_code};
+
+use super::rpc::ClusterServer;
+use super::{SessionPlan, signals};
+use crate::error::CliError;
+use crate::output::report::ReportArguments;
+use crate::program::Protocols;
+use crate::shutdown::Shutdown;
+use rumormill_scenario::{Backend, Preset, Speed};
+use running::RunningCluster;
+use site::Site;
+use std::path::Path;
+use std::process::ExitCode;
+use std::time::Duration;
+use tokio::runtime::Handle;
+
+/// How a preset runs. The arguments of `rumormill cluster` with the same names describe the fields.
+#[derive(Clone, Copy)]
+pub(crate) struct ClusterSettings<'a> {
+    pub protocols: &'a Protocols,
+    pub runtime: &'a Handle,
+    pub processes: bool,
+    pub duration: Option<Duration>,
+    pub speed: Option<Speed>,
+    pub keep: bool,
+    pub rpc: Option<ClusterServer>,
+    pub data_dir: Option<&'a Path>,
+    pub port: Option<u16>,
+    pub readonly: bool,
+    pub reports: &'a ReportArguments,
+    pub session: SessionPlan<'a>,
+}
+
+/// Runs a cluster until its end or the shutdown, and reports the result.
+pub(crate) fn run(settings: &ClusterSettings<'_>, preset: &Preset, shutdown: &Shutdown) -> Result<ExitCode, CliError> {
+    // Only the data directory knows whether this is the cluster's first run, so it is read before the plan is made.
+    let site = Site::open(settings, preset)?;
+    let preset = site.stored_preset().unwrap_or(preset);
+    let plan = match site.earlier_network() {
+        None => ClusterPlan::first_run(settings, preset),
+        Some(_) => ClusterPlan::later_run(settings, preset),
+    };
+
+    let backend = open_backend(settings, preset, &site, shutdown)?;
+
+    let mut cluster = RunningCluster::start(settings, &plan, preset, &site, backend, shutdown)?;
+
+    let result = cluster.serve(&plan, &site, shutdown);
+
+    let last_snapshot = cluster.stop();
+    verdict::report(settings, &plan, &result, last_snapshot.as_deref(), shutdown)
+}
+
+/// Creates the backend, and begins to handle signals as late as possible. Until then a signal ends the process at once, which is
+/// what the user wants while the first blocks of a long chain are mined.
+fn open_backend(
+    settings: &ClusterSettings<'_>,
+    preset: &Preset,
+    site: &Site,
+    shutdown: &Shutdown,
+) -> Result<Box<dyn Backend>, CliError> {
+    if settings.processes {
+        // This backend may create a temporary directory, which has to be removed again.
+        signals::listen(shutdown.clone())?;
+        return backend::create(settings, preset, site);
+    }
+
+    let backend = backend::create(settings, preset, site)?;
+    signals::listen(shutdown.clone())?;
+    Ok(backend)
+}
+
+/// The backend for one of several seeds, which has neither a data directory nor ports of its own.
+pub(crate) fn backend_for_seed(settings: &ClusterSettings<'_>, preset: &Preset) -> Result<Box<dyn Backend>, CliError> {
+    backend::create(settings, preset, &Site::default())
+}

@@ -1,0 +1,192 @@
+//! Turns a cluster's settings and preset into a plan, without any I/O.
+
+use super::ClusterSettings;
+use crate::session::SessionPlan;
+use crate::session::cluster_directory::for_later_runs;
+use rumormill_node::proto::Time;
+use rumormill_scenario::preset::EngineKind;
+use rumormill_scenario::state::model::LogLevel;
+use rumormill_scenario::state::{Format, RunInfo};
+use rumormill_scenario::{Plan, Preset, Readers, RunSettings, Speed};
+
+pub(crate) struct ClusterPlan<'a> {
+    /// The preset as this run plays it.
+    pub preset: Preset,
+    /// What happens during the run, and what is expected of it.
+    pub scenario: Plan,
+    /// How fast it runs, and when it ends.
+    pub runner: RunSettings,
+    pub session: SessionPlan<'a>,
+}
+
+impl<'a> ClusterPlan<'a> {
+    pub(super) fn first_run(settings: &ClusterSettings<'a>, preset: &Preset) -> Self {
+        let session = SessionPlan {
+            has_subscribers: settings.rpc.is_some(),
+            is_unattended: settings.duration.is_some(),
+            ..settings.session
+        };
+        let readers = Readers {
+            observers: session.reads_traffic() || session.display.line_level() > LogLevel::Info,
+            lines: !session.has_dashboard(),
+            charts: settings.reports.has_report(),
+        };
+
+        let scenario = scenario(settings, preset);
+        let runner = if session.has_dashboard() {
+            on_dashboard(settings, preset, &scenario)
+        } else {
+            headless(settings, preset, &scenario)
+        };
+        Self { preset: preset.clone(), scenario, runner: RunSettings { readers, ..runner }, session }
+    }
+
+    /// A run that resumes from a data directory. The timeline and the expectations are over.
+    pub(super) fn later_run(settings: &ClusterSettings<'a>, preset: &Preset) -> Self {
+        let mut plan = Self::first_run(settings, &for_later_runs(preset));
+        // Its chain has blocks to show already.
+        plan.scenario.first_miner = None;
+        plan
+    }
+
+    /// One of the runs of `--seeds`. Nobody follows it, even on a terminal.
+    pub(crate) fn for_seed(settings: &ClusterSettings<'a>, preset: Preset) -> Self {
+        let readers = Readers { charts: settings.reports.has_report(), ..Readers::default() };
+        let scenario = scenario(settings, &preset);
+        let runner = RunSettings { readers, ..headless(settings, &preset, &scenario) };
+        Self { preset, scenario, runner, session: settings.session }
+    }
+
+    pub(super) fn is_simulation(&self) -> bool {
+        self.preset.engine == EngineKind::Simulation
+    }
+
+    pub(super) fn run_info(&self, start: Time) -> RunInfo {
+        let speed = if self.is_simulation() { self.runner.speed } else { Speed::REAL };
+        RunInfo::new(&self.preset, self.scenario.count, start, speed)
+    }
+}
+
+fn scenario(settings: &ClusterSettings<'_>, preset: &Preset) -> Plan {
+    let mut scenario = Plan::new(preset);
+    settings.reports.prepare(&mut scenario, !settings.protocols.is_empty());
+    scenario
+}
+
+/// A run without a dashboard goes as fast as it can, and ends with its verdict.
+fn headless(settings: &ClusterSettings<'_>, preset: &Preset, scenario: &Plan) -> RunSettings {
+    // Nodes on sockets of which nothing is expected are a network to work with, and run until they are stopped.
+    let ends_by_itself = preset.engine == EngineKind::Simulation || !scenario.expectations.is_empty();
+    let default_duration = ends_by_itself.then(|| scenario.default_duration());
+
+    RunSettings {
+        duration: settings.duration.or(scenario.duration).or(default_duration),
+        end_after_verdict: true,
+        speed: settings.speed.unwrap_or(Speed::FULL),
+        pauses: false,
+        allows_play: false,
+        story_sets_speed: false,
+        is_inspectable: settings.rpc.is_some(),
+        keep_if_failed: settings.keep,
+        readonly: settings.readonly,
+        reports_memory: settings.reports.has_report() || settings.session.format == Some(Format::Json),
+        readers: Readers::default(),
+    }
+}
+
+/// A run on a dashboard goes at a pace for people, and stays open after its verdict unless `--duration` has asked for an end.
+fn on_dashboard(settings: &ClusterSettings<'_>, preset: &Preset, scenario: &Plan) -> RunSettings {
+    RunSettings {
+        duration: settings.duration.or(scenario.duration),
+        end_after_verdict: settings.duration.is_some(),
+        speed: settings.speed.unwrap_or_else(|| preset.dashboard_speed()),
+        pauses: true,
+        allows_play: settings.duration.is_none() && !settings.reports.has_junit(),
+        story_sets_speed: settings.speed.is_none(),
+        is_inspectable: true,
+        keep_if_failed: settings.keep,
+        readonly: settings.readonly,
+        reports_memory: settings.reports.has_report(),
+        readers: Readers::default(),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::output::report::ReportArguments;
+    use crate::program::Protocols;
+    use crate::session::display::DisplayArguments;
+    use clap::Parser;
+    use rumormill_node::proto::ProtocolFactories;
+    use std::time::Duration;
+
+    #[derive(Parser)]
+    struct Arguments {
+        #[command(flatten)]
+        display: DisplayArguments,
+        #[command(flatten)]
+        reports: ReportArguments,
+    }
+
+    /// Passes on the settings of `rumormill cluster` without arguments, with lines in this format or a dashboard.
+    fn with_settings(format: Option<Format>, check: impl FnOnce(ClusterSettings<'_>)) {
+        let arguments = Arguments::parse_from(["cluster"]);
+        let runtime = tokio::runtime::Builder::new_current_thread().build().unwrap();
+        check(ClusterSettings {
+            protocols: &Protocols::of(ProtocolFactories::default()),
+            runtime: runtime.handle(),
+            processes: false,
+            duration: None,
+            speed: None,
+            keep: false,
+            rpc: None,
+            data_dir: None,
+            port: None,
+            readonly: false,
+            reports: &arguments.reports,
+            session: SessionPlan { format, ..SessionPlan::new(&arguments.display, None) },
+        });
+    }
+
+    fn demo() -> Preset {
+        Preset::find("partition-heal").unwrap()
+    }
+
+    #[test]
+    fn dashboard_waits_for_its_user_unless_there_is_a_duration() {
+        with_settings(None, |settings| {
+            let plan = ClusterPlan::first_run(&settings, &demo());
+            assert_eq!(plan.runner.speed, demo().dashboard_speed());
+            assert!(!plan.runner.end_after_verdict && !plan.session.is_unattended);
+
+            let duration = Some(Duration::from_secs(5));
+            let plan = ClusterPlan::first_run(&ClusterSettings { duration, ..settings }, &demo());
+            assert_eq!(plan.runner.duration, duration);
+            assert!(plan.runner.end_after_verdict && plan.session.is_unattended);
+        });
+    }
+
+    #[test]
+    fn seed_runs_at_full_speed_even_on_a_terminal() {
+        with_settings(None, |settings| {
+            let runner = ClusterPlan::for_seed(&settings, demo()).runner;
+            assert_eq!(runner.speed, Speed::FULL);
+            assert_eq!(runner.readers, Readers::default());
+            assert!(runner.end_after_verdict && !runner.pauses);
+        });
+    }
+
+    #[test]
+    fn resumed_cluster_expects_nothing_and_runs_until_it_is_stopped() {
+        let preset = Preset { engine: EngineKind::Sockets, ..demo() };
+        with_settings(Some(Format::Plain), |settings| {
+            let first = ClusterPlan::first_run(&settings, &preset);
+            assert!(first.runner.duration.is_some() && !first.scenario.expectations.is_empty());
+
+            let later = ClusterPlan::later_run(&settings, &preset);
+            assert_eq!(later.runner.duration, None);
+            assert!(later.scenario.expectations.is_empty() && later.scenario.first_miner.is_none());
+        });
+    }
+}

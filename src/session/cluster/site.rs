@@ -1,0 +1,86 @@
+//! Where a cluster runs: its data directory and its ports.
+
+use super::ClusterSettings;
+use crate::error::CliError;
+use crate::session::cluster_directory::ClusterDirectory;
+use rumormill_node::net::bind_tcp;
+use rumormill_scenario::preset::TransportKind;
+use rumormill_scenario::{Preset, SavedNetwork};
+use std::net::{Ipv4Addr, SocketAddr, UdpSocket};
+use std::path::Path;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+/// How long a port of `--port` may take to become free.
+const PORT_PATIENCE: Duration = Duration::from_secs(1);
+
+/// By default, a cluster has no directory and takes any free ports.
+#[derive(Default)]
+pub(super) struct Site {
+    pub directory: Option<Arc<ClusterDirectory>>,
+    /// The port of the first node, if the user has chosen it for this run or an earlier one.
+    pub first_port: Option<u16>,
+}
+
+impl Site {
+    /// Locks the data directory, if there is one, and checks that the ports are free.
+    pub(super) fn open(settings: &ClusterSettings<'_>, preset: &Preset) -> Result<Self, CliError> {
+        let Some(path) = settings.data_dir else {
+            check_ports(settings.port, preset.nodes.count as usize, preset)?;
+            return Ok(Self { directory: None, first_port: settings.port });
+        };
+
+        let directory = ClusterDirectory::open(path, preset)?;
+        let stored = directory.description();
+        let first_port = settings.port.or(stored.first_port);
+        let node_count = stored.network.map_or(preset.nodes.count as usize, |network| network.ports().len());
+        check_ports(first_port, node_count, preset)?;
+
+        if first_port != stored.first_port {
+            directory.update(|description| description.first_port = first_port).map_err(CliError::Runtime)?;
+        }
+        Ok(Self { directory: Some(Arc::new(directory)), first_port })
+    }
+
+    pub(super) fn path(&self) -> Option<&Path> {
+        Some(&self.directory.as_ref()?.path)
+    }
+
+    /// The directory's copy of the preset, which doesn't depend on files elsewhere.
+    pub(super) fn stored_preset(&self) -> Option<&Preset> {
+        Some(&self.directory.as_ref()?.preset)
+    }
+
+    /// The nodes and links of the run that this one resumes.
+    pub(super) fn earlier_network(&self) -> Option<SavedNetwork> {
+        self.directory.as_ref()?.description().network
+    }
+}
+
+/// Checks that this many ports from `first` on exist and are free, so that no node is missing from the start.
+fn check_ports(first: Option<u16>, count: usize, preset: &Preset) -> Result<(), CliError> {
+    let Some(first) = first else { return Ok(()) };
+    let last = usize::from(first) + count.saturating_sub(1);
+    let Ok(last) = u16::try_from(last) else {
+        return Err(CliError::Usage(format!(
+            "--port {first}: {count} nodes would need ports up to {last}, but the highest is 65535"
+        )));
+    };
+
+    // The processes of a killed cluster hold their ports for a moment.
+    let deadline = Instant::now() + PORT_PATIENCE;
+    for port in first..=last {
+        let address = SocketAddr::from((Ipv4Addr::LOCALHOST, port));
+        let bind = || {
+            if preset.transport == TransportKind::Quic { UdpSocket::bind(address).map(drop) } else { bind_tcp(address).map(drop) }
+        };
+        while let Err(error) = bind() {
+            if Instant::now() >= deadline {
+                let error = format!("--port {first}: a node cannot listen on port {port}: {error}. Choose another --port");
+                return Err(CliError::Runtime(error));
+            }
+            std::thread::sleep(PORT_PATIENCE / 20);
+        }
+    }
+    Ok(())
+}

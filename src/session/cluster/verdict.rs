@@ -1,0 +1,69 @@
+//! Reports how a run has ended: on the terminal, in files, and with an exit code.
+
+use super::ClusterSettings;
+use super::plan::ClusterPlan;
+use crate::error::CliError;
+use crate::output::report;
+use crate::shutdown::{Reason, Shutdown};
+use rumormill_scenario::Outcome;
+use rumormill_scenario::measure::ExpectationChecker;
+use rumormill_scenario::report::Report;
+use rumormill_scenario::state::model::{Snapshot, Verdict};
+use std::process::ExitCode;
+
+/// The exit code of a run with `--duration` or `--seeds`, or of a study, that the user ended before its verdict, as shells use it for
+/// Ctrl-C.
+pub(crate) const INTERRUPTED: u8 = 130;
+
+pub(super) struct RunResult {
+    pub outcome: Outcome,
+    /// Has the facts that were measured.
+    pub checker: ExpectationChecker,
+}
+
+pub(super) fn report(
+    settings: &ClusterSettings<'_>,
+    plan: &ClusterPlan<'_>,
+    RunResult { outcome, checker }: &RunResult,
+    last_snapshot: Option<&Snapshot>,
+    shutdown: &Shutdown,
+) -> Result<ExitCode, CliError> {
+    settings.protocols.check()?;
+    let facts = checker.facts();
+    let report = Report { preset: &plan.preset, plan: &plan.scenario, outcome, facts };
+
+    // Somebody who just quits a dashboard gets a verdict only if something is wrong.
+    let wants_verdict = settings.duration.is_some() || !plan.session.has_dashboard();
+    let has_protocol_failed = facts.verdicts.failures().next().is_some();
+    if wants_verdict || outcome.has_failed() || has_protocol_failed {
+        report::print(plan.session.format, &report);
+    }
+    if let Some(snapshot) = last_snapshot {
+        report::print_summary(snapshot, None, plan.session.record);
+    }
+
+    // The warnings of a protocol may be the cause of a failure, far up in the log.
+    let has_failed = outcome.has_failed() || outcome.count(Verdict::Missed) > 0;
+    if has_failed || !plan.session.display.prints_warnings() {
+        settings.protocols.print_warnings();
+    }
+
+    // A protocol's error is printed even if a file cannot be written.
+    let written = settings.reports.write(&report);
+    if let Some(error) = facts.verdicts.error() {
+        report::print_error(&error.details);
+    }
+    written?;
+
+    let is_missing = settings.duration.is_some() && !outcome.has_verdict;
+    Ok(exit_code(has_failed, is_missing, shutdown.reason().unwrap_or(Reason::TimeUp)))
+}
+
+/// The exit code of a run. `is_missing`: the user requested a verdict, but ended the run before.
+pub(crate) fn exit_code(has_failed: bool, is_missing: bool, reason: Reason) -> ExitCode {
+    match reason {
+        _ if has_failed => ExitCode::FAILURE,
+        Reason::Signal | Reason::Quit if is_missing => ExitCode::from(INTERRUPTED),
+        _ => reason.exit_code(),
+    }
+}

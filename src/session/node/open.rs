@@ -1,0 +1,140 @@
+//! Opens what a node needs before it starts: its data directory and key, and all that takes its events.
+
+use super::failures::{LOG, PartFailures};
+use super::plan::{NodePlan, Storage};
+use crate::config::data_directories;
+use crate::error::CliError;
+use crate::output::write_stderr;
+use crate::session::journal::{self, Keeper};
+use crate::session::log::{self, EventLog, LogGuard};
+use crate::session::{RunClock, Session, invitation};
+use rumormill_node::chain::{KeyPair, NodeId};
+use rumormill_node::net::limits::{PENDING_DIALS, PENDING_INBOUND};
+use rumormill_node::net::open_files;
+use rumormill_node::proto::{Config, EventSink};
+use rumormill_node::store::{DataDirectory, StoreError, identity};
+use rumormill_node::util::lock;
+use rumormill_scenario::state::model::LogLevel;
+use rumormill_scenario::state::{Names, RunEvent, RunInfo, diagnosis, tee};
+use rumormill_scenario::system_time;
+use std::path::Path;
+use std::sync::{Arc, Mutex};
+
+/// A node's key, and its locked data directory unless it runs in memory.
+pub(super) struct Home {
+    pub directory: Option<DataDirectory>,
+    pub keys: KeyPair,
+}
+
+/// A [`Session`] with what only a single node has.
+pub(super) struct NodeSession {
+    pub shared: Session,
+    pub log: Option<LogGuard>,
+    pub failures: PartFailures,
+    /// `None` if nobody can ask what has happened, now or later.
+    journal: Option<Keeper>,
+}
+
+pub(super) fn open(plan: &NodePlan<'_>) -> Result<(Home, NodeSession), CliError> {
+    let mut failures = PartFailures::default();
+    for failure in &plan.failures {
+        failures.add(failure.part, failure.error.clone());
+    }
+    if let Err(error) = raise_file_limit(&plan.config) {
+        failures.add(diagnosis::OPEN_FILES, error);
+    }
+
+    let home = Home::open(&plan.storage)?;
+
+    // They are read before this run adds to the log.
+    let last_lines = home.path().map(log::last_lines).unwrap_or_default();
+    let log = plan.session.display.open_log(home.path()).unwrap_or_else(|error| {
+        failures.add(LOG, format!("the node runs without a log file: {error}"));
+        None
+    });
+
+    let info = plan.run_info(&home.keys.node_id(), system_time());
+    let shared = Session::open(&plan.session, info, RunClock::default(), failures.on_recording_failed())?;
+
+    // The journal is opened before the store, so that it can record why that fails.
+    let mut journal = None;
+    if let Some(run) = &shared.outputs.state {
+        let outputs = Arc::clone(&shared.outputs);
+        let keeper = Keeper::start(Arc::clone(run), home.path(), move |control| outputs.control(control));
+        journal = Some(keeper.map_err(CliError::thread)?);
+        journal::show_last_lines(run, last_lines);
+    }
+
+    introduce(plan, &shared);
+    Ok((home, NodeSession { shared, log, failures, journal }))
+}
+
+/// Raises the limit on open files for all of a node's connections.
+fn raise_file_limit(config: &Config) -> Result<(), String> {
+    let connections = config.max_inbound + config.max_outbound;
+    let needed = (connections + PENDING_INBOUND + PENDING_DIALS) as u64 + open_files::BESIDE_CONNECTIONS;
+    match open_files::raise(needed) {
+        None => Ok(()),
+        Some(allowed) => Err(format!(
+            "{connections} connections (--max-inbound plus --max-outbound) need up to {needed} open files, but this system allows \
+             {allowed}. Raise the limit (ulimit -n {needed}, or LimitNOFILE= in a systemd unit), or allow fewer connections"
+        )),
+    }
+}
+
+/// Tells the session what is known before the node's first event.
+fn introduce(plan: &NodePlan<'_>, session: &Session) {
+    if !plan.network.members.is_empty() {
+        session.outputs.control(RunEvent::PeerNames { names: plan.network.members.clone() });
+    }
+    if let Some(text) = plan.notice {
+        write_stderr(format_args!("{text}"));
+        let line = RunEvent::Log { level: LogLevel::Info, node: Some(0), target: "net".to_owned(), text: text.to_owned() };
+        session.outputs.control(line);
+    }
+}
+
+impl Home {
+    /// Creates the directory and the key if they are missing.
+    pub(super) fn open(storage: &Storage) -> Result<Self, StoreError> {
+        let directory = match storage {
+            Storage::Memory => return Ok(Self { directory: None, keys: identity::generate()? }),
+            Storage::Directory(path) => DataDirectory::open(path)?,
+            Storage::Default { network, port } => DataDirectory::open_first(&data_directories(network.as_ref(), *port)?)?,
+        };
+        let keys = identity::load_or_create(&directory.key_file())?;
+        Ok(Self { directory: Some(directory), keys })
+    }
+
+    pub(super) fn path(&self) -> Option<&Path> {
+        self.directory.as_ref().map(DataDirectory::path)
+    }
+}
+
+impl NodeSession {
+    /// Passes the events of the node with this id to the session's outputs and to the log.
+    pub(super) fn sink(&self, plan: &NodePlan<'_>, id: &NodeId) -> EventSink {
+        let mut sinks = self.shared.outputs.sinks();
+
+        if self.log.is_some() {
+            let mut names = Names::of_run(&RunInfo { nodes: vec![plan.log_name_for(id)], ..self.shared.info.clone() });
+            names.set_peers(&plan.network.members);
+            let log = Mutex::new(EventLog::new(names));
+            sinks.push(Arc::new(move |event| lock(&log).add(event)));
+        }
+
+        if plan.network.suggests_joining {
+            sinks.push(invitation::advise(tee(sinks.clone())));
+        }
+        tee(sinks)
+    }
+
+    /// Records how the run has ended: with this failure, or cleanly.
+    pub(super) fn end_journal(&mut self, failure: Option<String>) {
+        let Some(journal) = self.journal.take() else { return };
+        match failure {
+            Some(cause) => journal.fail(cause),
+            None => drop(journal),
+        }
+    }
+}

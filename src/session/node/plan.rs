@@ -1,0 +1,320 @@
+//! Turns a node's settings into a plan, without any I/O. The later steps read only the plan.
+
+use super::failures::PartFailure;
+use crate::config::values::{ChainName, PeerAddress};
+use crate::config::{Configuration, NetworkName, Settings, chain_spec};
+use crate::rpc::ListenAddress;
+use crate::session::{SessionPlan, invitation};
+use clap::ValueEnum;
+use rumormill_node::chain::{ChainSpec, NodeId};
+use rumormill_node::net::Transport;
+use rumormill_node::proto::{Config, Failure, Time};
+use rumormill_scenario::state::model::RunKind;
+use rumormill_scenario::state::{RunInfo, agent_with_name, default_name, diagnosis};
+use std::net::SocketAddr;
+use std::num::NonZeroUsize;
+use std::path::PathBuf;
+use std::sync::Arc;
+use std::time::Duration;
+
+const WITHOUT_UPNP: &str = "--upnp: this program was built without UPnP, so others can dial the node only if the port is \
+                            forwarded. Build it with `cargo build --release --features upnp`";
+
+pub(super) enum NodeKind {
+    /// Its settings choose its chain.
+    Standalone,
+    /// It joins a local cluster with `--cluster`, and takes the chain and the transport from there.
+    InCluster(invitation::Cluster),
+}
+
+pub(super) struct NodePlan<'a> {
+    /// The name that the user has given it.
+    pub name: Option<String>,
+    pub network: Network,
+    pub storage: Storage,
+    pub plot: Plot,
+    /// The configuration of the state machine. [`super::start`] adds what depends on the node's key and plot.
+    pub config: Config,
+    pub miner_threads: NonZeroUsize,
+    /// The address that the user wants for peers.
+    pub listen: SocketAddr,
+    pub rpc: Option<ListenAddress>,
+    pub uses_upnp: bool,
+    /// The dashboard of the class that it joins.
+    pub class: Option<PeerAddress>,
+    pub session: SessionPlan<'a>,
+    /// What the settings ask for in vain.
+    pub failures: Vec<PartFailure>,
+    /// A limit of this system that the user should know, and can do nothing about.
+    pub notice: Option<&'static str>,
+}
+
+/// The chain that a node is on, and what it knows about the others there.
+pub(super) struct Network {
+    pub spec: Arc<ChainSpec>,
+    pub transport: Transport,
+    /// The values of `--chain` and `--network` that name it. A cluster's chain has no name.
+    pub chain_name: Option<String>,
+    pub name: Option<String>,
+    /// The ids and names of the nodes that are known in advance.
+    pub members: Vec<(NodeId, String)>,
+    /// Where one of those listens.
+    pub entry: Option<SocketAddr>,
+    /// Whether to suggest `--cluster` when the node dials a local cluster.
+    pub suggests_joining: bool,
+}
+
+/// Where a node keeps its key and its chain.
+#[derive(Debug)]
+pub(super) enum Storage {
+    Memory,
+    Directory(PathBuf),
+    /// The first free one of the default directories for this network and port.
+    Default {
+        network: Option<NetworkName>,
+        port: u16,
+    },
+}
+
+#[derive(Debug, PartialEq, Eq)]
+pub(super) enum Plot {
+    /// The chain needs no proofs of space.
+    Unused,
+    Given(PathBuf),
+    /// The one in the data directory, or else a small one in memory.
+    Default,
+}
+
+impl<'a> NodePlan<'a> {
+    pub(super) fn new(configuration: &Configuration, kind: NodeKind, session: SessionPlan<'a>) -> Self {
+        let settings = &configuration.settings;
+        let (network, storage) = match kind {
+            NodeKind::Standalone => (Network::named_by(settings), Storage::of(settings)),
+            // The node's own data directory has another chain.
+            NodeKind::InCluster(cluster) => (Network::of_cluster(cluster), Storage::Memory),
+        };
+
+        let rpc = settings.rpc_address();
+        // The journal in a data directory is a part of the state.
+        let keeps_journal = !matches!(storage, Storage::Memory);
+        let has_subscribers = rpc.is_some() || settings.join.is_some() || keeps_journal;
+
+        Self {
+            name: settings.name.as_ref().map(|name| name.0.clone()),
+            config: protocol_config(configuration, &network),
+            network,
+            storage,
+            plot: Plot::of(settings),
+            miner_threads: NonZeroUsize::new(settings.miner_threads.0 as usize).unwrap_or(NonZeroUsize::MIN),
+            listen: settings.listen_address(),
+            rpc,
+            uses_upnp: settings.upnp && cfg!(feature = "upnp"),
+            class: settings.join.clone(),
+            session: SessionPlan { has_subscribers, survives_lost_lines: true, ..session },
+            failures: failures(settings),
+            notice: notice(settings),
+        }
+    }
+
+    /// Whether anybody can ask for the messages on a link.
+    pub(super) const fn captures_messages(&self) -> bool {
+        self.session.has_dashboard() || self.rpc.is_some()
+    }
+
+    /// What its dashboard and its protocols call the node with this id.
+    pub(super) fn name_for(&self, id: &NodeId) -> String {
+        self.name.clone().unwrap_or_else(|| default_name(id))
+    }
+
+    /// What its log calls the node with this id.
+    pub(super) fn log_name_for(&self, id: &NodeId) -> String {
+        self.name.clone().unwrap_or_else(|| id.short())
+    }
+
+    pub(super) fn run_info(&self, id: &NodeId, start: Time) -> RunInfo {
+        RunInfo {
+            title: self.name_for(id),
+            start,
+            speed_percent: 100,
+            nodes: vec![self.name_for(id)],
+            kind: RunKind::Node,
+            has_streams: !self.network.spec.more_streams.is_empty(),
+            transport: Some(self.network.transport.name().to_owned()),
+            chain: self.network.chain_name.clone(),
+            network: self.network.name.clone(),
+            ..RunInfo::default()
+        }
+    }
+}
+
+impl Network {
+    fn named_by(settings: &Settings) -> Self {
+        Self {
+            spec: chain_spec(settings.chain, settings.network.as_ref()).into(),
+            transport: settings.transport,
+            chain_name: settings.chain.to_possible_value().map(|chain| chain.get_name().to_owned()),
+            name: settings.network.as_ref().map(ToString::to_string),
+            members: Vec::new(),
+            entry: None,
+            suggests_joining: true,
+        }
+    }
+
+    fn of_cluster(cluster: invitation::Cluster) -> Self {
+        Self {
+            spec: cluster.spec,
+            transport: cluster.transport,
+            chain_name: None,
+            name: None,
+            members: cluster.names,
+            entry: Some(cluster.address),
+            suggests_joining: false,
+        }
+    }
+}
+
+impl Storage {
+    pub(super) fn of(settings: &Settings) -> Self {
+        if settings.ephemeral {
+            return Self::Memory;
+        }
+        match &settings.data_dir {
+            Some(path) => Self::Directory(path.into()),
+            None => Self::Default { network: settings.network.clone(), port: settings.port },
+        }
+    }
+}
+
+impl Plot {
+    fn of(settings: &Settings) -> Self {
+        if settings.chain != ChainName::Space {
+            return Self::Unused;
+        }
+        match &settings.plot {
+            Some(path) => Self::Given(path.into()),
+            None => Self::Default,
+        }
+    }
+}
+
+fn protocol_config(configuration: &Configuration, network: &Network) -> Config {
+    let mut config = configuration.protocol();
+    config.bootstrap.extend(network.entry);
+    if let Some(name) = &configuration.settings.name {
+        config.agent = agent_with_name(&config.agent, &name.0);
+    }
+
+    // The node doesn't report its counters by itself: `serve` reads those that somebody needs.
+    config.timing.report = (Duration::ZERO, Duration::ZERO);
+    config.reports_transfers = true;
+    config.reports_peer_messages = true;
+    config
+}
+
+fn failures(settings: &Settings) -> Vec<PartFailure> {
+    let mut failures = Vec::new();
+    if let Some(error) = settings.warning() {
+        failures.push(PartFailure { part: diagnosis::CONFIGURATION, error });
+    }
+    if settings.upnp && !cfg!(feature = "upnp") {
+        failures.push(PartFailure { part: Failure::PORT_MAPPING, error: WITHOUT_UPNP.to_owned() });
+    }
+    failures
+}
+
+fn notice(settings: &Settings) -> Option<&'static str> {
+    let cannot_punch = cfg!(windows) && settings.hole_punching && !settings.listen.is_loopback();
+    cannot_punch.then_some("there is no hole punching on Windows: behind a router, this node has only the peers that it can dial")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::config::ConfigArguments;
+    use crate::session::display::DisplayArguments;
+    use clap::{Args, Command, FromArgMatches};
+    use rumormill_node::chain::KeyPair;
+    use rumormill_scenario::state::Format;
+    use std::path::Path;
+
+    /// Checks the plan of `rumormill node` with these arguments, on a terminal unless they say otherwise.
+    fn check_plan(kind: NodeKind, arguments: &str, check: impl FnOnce(&NodePlan<'_>)) {
+        let command = DisplayArguments::augment_args(ConfigArguments::augment_args(Command::new("node")));
+        let matches = command.no_binary_name(true).get_matches_from(arguments.split(' '));
+        let config = ConfigArguments::from_arg_matches(&matches).unwrap();
+        let configuration = Configuration::load(config, &matches, std::iter::empty(), |_, _| None).unwrap();
+
+        let display = DisplayArguments::from_arg_matches(&matches).unwrap();
+        let format = matches.get_flag("headless").then_some(Format::Plain);
+        check(&NodePlan::new(&configuration, kind, SessionPlan { format, ..SessionPlan::new(&display, None) }));
+    }
+
+    fn address(port: u16) -> SocketAddr {
+        SocketAddr::from(([127, 0, 0, 1], port))
+    }
+
+    #[test]
+    fn node_dials_its_peer_and_uses_the_directory_of_its_port() {
+        check_plan(NodeKind::Standalone, "8081 127.0.0.1:8080", |plan| {
+            assert_eq!(plan.listen, address(8081));
+            assert_eq!(plan.config.bootstrap, [address(8080)]);
+            assert!(matches!(plan.storage, Storage::Default { network: None, port: 8081 }), "{:?}", plan.storage);
+            assert_eq!(plan.plot, Plot::Unused);
+            assert!(plan.failures.is_empty());
+        });
+    }
+
+    #[test]
+    fn cluster_overrides_the_chain_the_transport_and_the_storage() {
+        let member = (KeyPair::from_seed([1; 32]).node_id(), "n0".to_owned());
+        let spec = Arc::new(ChainName::Space.spec());
+        let cluster = invitation::Cluster {
+            spec: Arc::clone(&spec),
+            address: address(9000),
+            transport: Transport::Plain,
+            names: vec![member.clone()],
+        };
+
+        check_plan(NodeKind::InCluster(cluster), "8081 8080 --network monday --data-dir mine", |plan| {
+            assert!(Arc::ptr_eq(&plan.network.spec, &spec));
+            assert!(matches!(plan.storage, Storage::Memory), "{:?}", plan.storage);
+            assert_eq!(plan.config.bootstrap, [address(8080), address(9000)]);
+
+            let info = plan.run_info(&member.0, Time(0));
+            assert_eq!(info.transport.as_deref(), Some("plain"));
+            assert_eq!((info.chain, info.network), (None, None));
+            assert_eq!(plan.network.members, [member]);
+        });
+    }
+
+    #[test]
+    fn state_is_kept_only_if_something_reads_it() {
+        let cases = [
+            ("--headless --ephemeral --no-rpc", false),
+            ("--ephemeral --no-rpc", true),
+            ("--headless --no-rpc", true),
+            ("--headless --ephemeral --rpc-port 9081", true),
+            ("--headless --ephemeral --no-rpc --join 127.0.0.1:7000", true),
+        ];
+        for (arguments, has_state) in cases {
+            check_plan(NodeKind::Standalone, arguments, |plan| assert_eq!(plan.session.has_state(), has_state, "{arguments}"));
+        }
+    }
+
+    #[test]
+    fn plot_is_used_only_on_a_chain_of_space() {
+        check_plan(NodeKind::Standalone, "--chain space", |plan| assert_eq!(plan.plot, Plot::Default));
+        check_plan(NodeKind::Standalone, "--chain space --plot big", |plan| {
+            assert!(matches!(&plan.plot, Plot::Given(path) if path.ends_with(Path::new("big"))), "{:?}", plan.plot);
+        });
+    }
+
+    #[test]
+    fn doubtful_settings_become_a_failure_of_the_configuration() {
+        check_plan(NodeKind::Standalone, "8081 8080 8079 --max-outbound 1", |plan| {
+            let [failure] = &plan.failures[..] else { panic!("{:?}", plan.failures) };
+            assert_eq!(failure.part, diagnosis::CONFIGURATION);
+            assert!(failure.error.contains("Raise it to 2"), "{failure:?}");
+        });
+    }
+}

@@ -1,0 +1,60 @@
+//! Who follows a run, and what that asks of it.
+
+use super::display::DisplayArguments;
+use rumormill_scenario::state::Format;
+use rumormill_scenario::state::model::LogLevel;
+use std::path::Path;
+
+/// The part of a plan that nodes, clusters and `watch` have in common.
+#[derive(Clone, Copy)]
+pub(crate) struct SessionPlan<'a> {
+    pub display: &'a DisplayArguments,
+    /// The format of the printed lines; `None`: there is a dashboard.
+    pub format: Option<Format>,
+    pub record: Option<&'a Path>,
+    /// Something besides the dashboard reads the state of the run, such as an RPC server.
+    pub has_subscribers: bool,
+    /// The run goes on if its lines cannot be written, as on a full disk.
+    pub survives_lost_lines: bool,
+    /// The run has to end without anybody pressing a key, so its dashboard goes on from pauses by itself.
+    pub is_unattended: bool,
+}
+
+impl<'a> SessionPlan<'a> {
+    /// Looks at the terminal, to choose between a dashboard and printed lines.
+    pub(crate) fn new(display: &'a DisplayArguments, record: Option<&'a Path>) -> Self {
+        Self {
+            display,
+            format: display.format(),
+            record,
+            has_subscribers: false,
+            survives_lost_lines: false,
+            is_unattended: false,
+        }
+    }
+
+    pub(crate) const fn has_dashboard(&self) -> bool {
+        self.format.is_none()
+    }
+
+    /// Whether events are folded into a state while the run goes on.
+    pub(super) const fn has_state(&self) -> bool {
+        self.has_dashboard() || self.has_subscribers
+    }
+
+    /// Whether anybody can look at the state, now or in a replay.
+    pub(super) const fn records_state(&self) -> bool {
+        self.has_state() || self.record.is_some()
+    }
+
+    /// Whether anybody reads the counters of connections and messages. Plain log lines do not contain them.
+    pub(super) fn reads_traffic(&self) -> bool {
+        self.format != Some(Format::Plain) || self.records_state()
+    }
+
+    /// Whether anybody can see the messages of custom protocols.
+    pub(crate) fn shows_messages(&self) -> bool {
+        let prints_them = self.format == Some(Format::Plain) && self.display.line_level() == LogLevel::Trace;
+        prints_them || self.records_state()
+    }
+}
