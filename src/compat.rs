@@ -46,6 +46,17 @@ pub(crate) mod moved_from_rpc {
     pub use crate::session::EventLine;
 }
 
+/// What [`rpc::client`](crate::rpc::client) re-exports, because it was defined there.
+#[cfg(feature = "rpc")]
+pub(crate) mod moved_from_client {
+    use crate::rpc::client::ClientError;
+
+    /// Checks whether a node can have this name.
+    pub fn check_name(node: &str) -> Result<(), ClientError> {
+        crate::lookup::check_name(node)
+    }
+}
+
 /// What [`watch`](crate::watch) re-exports, because it was defined there.
 pub(crate) mod moved_from_watch {
     #[deprecated(since = "0.1.1", note = "use `rumormill_scenario::class`")]

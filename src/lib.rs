@@ -12,6 +12,8 @@ mod error;
 #[cfg(feature = "export")]
 pub mod export;
 mod live_run;
+#[cfg_attr(not(feature = "rpc"), allow(dead_code, reason = "for the commands that call a node"))]
+mod lookup;
 mod output;
 mod own_path;
 #[cfg(feature = "rpc")]

@@ -3,11 +3,11 @@
 use super::preset::{check_story, print_remarks};
 use crate::config::{paths, values};
 use crate::error::CliError;
+use crate::lookup::Description;
 use crate::output::guard::Files;
 use crate::output::report::ReportArguments;
 use crate::program::{ProgramArguments, Protocols};
 use crate::session::cluster::{self, ClusterSettings};
-use crate::session::cluster_directory::Description;
 use crate::session::display::DisplayArguments;
 use crate::session::rpc::ClusterServer;
 use crate::session::{SessionPlan, signals, start_runtime, thread_count};

@@ -4,10 +4,11 @@ use super::remote::TokenArguments;
 use super::{readiness, stopped};
 use crate::config::values;
 use crate::error::CliError;
+use crate::lookup::roster::Stopped;
+use crate::lookup::{self, Query};
 use crate::output::{align, time_zone, write_stdout};
 use crate::rpc::client::Client;
-use crate::rpc::{Endpoint, MissingPeer, NodeStatus, Overview, SyncStatus};
-use crate::session::roster::{self, Stopped};
+use crate::rpc::{MissingPeer, NodeStatus, Overview, SyncStatus};
 use crate::session::start_runtime;
 use rumormill_node::chain::BlockId;
 use rumormill_node::proto::Time;
@@ -98,8 +99,8 @@ pub(super) fn run(arguments: &StatusArguments) -> Result<ExitCode, CliError> {
         let parsed = serde_json::from_slice::<NodeStatus>(status.to_string().as_bytes());
         let parsed = parsed.map_err(|error| CliError::Runtime(format!("the node has another version: {error}")))?;
         // The nodes on this machine say nothing about one elsewhere.
-        let is_own = Endpoint::all().iter().any(|own| own.address == client.endpoint.address);
-        let crashed = if is_own { roster::crashed(system_time()) } else { Vec::new() };
+        let is_own = lookup::is_own(&client.endpoint);
+        let crashed = if is_own { lookup::find(&Query::Any).crashed(system_time()) } else { Vec::new() };
 
         write_stdout(&if arguments.json {
             json_report(status, &client, &crashed).await
@@ -183,9 +184,11 @@ async fn absence(peer: &MissingPeer, own: &Overview, client: &Client) -> String 
 
 /// Asks the user's node at an address, if the node of `client` is on this machine too. Peers do not tell the names of their networks.
 async fn overview_at(address: &str, client: &Client) -> Option<Overview> {
-    let own = Endpoint::all();
-    own.iter().find(|own| own.address == client.endpoint.address)?;
-    own.iter().find(|own| own.node.as_deref() == Some(address))?;
+    let servers = lookup::find(&Query::node(address)).servers();
+    let is_own_node = servers.iter().any(|server| server.endpoint.node.as_deref() == Some(address));
+    if !is_own_node || !lookup::is_own(&client.endpoint) {
+        return None;
+    }
     Client::connect(Some(address), None).await.ok()?.call("node_overview", json!({})).await.ok()
 }
 

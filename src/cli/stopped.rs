@@ -1,10 +1,11 @@
 //! What `rumormill status` says about nodes that don't run.
 
 use crate::error::CliError;
+use crate::lookup::roster::Stopped;
+use crate::lookup::{self, Query};
 use crate::output::{align, time_zone, write_stdout};
 use crate::rpc::client::ClientError;
 use crate::session::log;
-use crate::session::roster::{self, Stopped};
 use rumormill_node::util::sanitize;
 use rumormill_scenario::system_time;
 use rumormill_scenario::values::format;
@@ -17,7 +18,7 @@ const LOG_LINES: usize = 10;
 
 /// Reports on a node that couldn't be reached, if it is one of the user's and has ended. Otherwise returns the error.
 pub(super) fn explain(error: ClientError, node: Option<&str>, is_json: bool) -> Result<ExitCode, CliError> {
-    let mut crashed = roster::crashed(system_time());
+    let mut crashed = lookup::find(&Query::Any).crashed(system_time());
     let stopped = match (&error, node) {
         (ClientError::Unreachable { is_refused: true, .. } | ClientError::NotANode { .. }, Some(node)) => find(node),
         (ClientError::NoNode, _) if crashed.len() == 1 => crashed.pop(),
@@ -46,7 +47,7 @@ pub(super) fn dismiss(node: &str) -> Result<ExitCode, CliError> {
 }
 
 fn find(node: &str) -> Option<Stopped> {
-    roster::find(node)?.stopped()
+    lookup::find(&Query::node(node)).stopped()
 }
 
 /// A row for each of the user's nodes that has crashed lately.

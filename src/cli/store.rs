@@ -3,6 +3,7 @@
 use crate::config::values::{self, ChainName};
 use crate::config::{NetworkName, chain_spec, data_directories};
 use crate::error::CliError;
+use crate::lookup::{self, Query};
 use crate::output::{write_stderr, write_stdout};
 use rumormill_node::chain::Stored;
 use rumormill_node::small_map::SmallMap;
@@ -20,16 +21,16 @@ Examples:
   Check the node on port 8080, or the one with this data directory:
     rumormill store check
     rumormill store check ~/nodes/a")]
-    Check(Target),
+    Check(StoreArguments),
     /// Return the database's unused space to the file system
-    Compact(Target),
+    Compact(StoreArguments),
     /// Forget which block a custom protocol has made final, so that the node may choose any branch again
     #[command(after_help = "\
 All blocks stay. Correct the protocol first, or it makes the same block final again.
 
 Examples:
   rumormill store clear-finality --port 8081")]
-    ClearFinality(Target),
+    ClearFinality(StoreArguments),
     /// Move the stored chain aside, so that the node downloads it again. The node keeps its key
     #[command(after_help = "\
 The node forgets its final block, its pending payments and what its protocols have stored, such as their votes.
@@ -38,11 +39,11 @@ Nothing is deleted: to undo the reset, rename the old file back.
 Examples:
   rumormill store reset --port 8081
   rumormill store reset ~/nodes/a")]
-    Reset(Target),
+    Reset(StoreArguments),
 }
 
 #[derive(Debug, clap::Args)]
-pub(super) struct Target {
+pub(super) struct StoreArguments {
     /// Data directory of the node [default: the one for --port]
     #[arg(value_name = "DIR")]
     directory: Option<PathBuf>,
@@ -57,7 +58,7 @@ pub(super) struct Target {
     network: Option<NetworkName>,
 }
 
-impl Target {
+impl StoreArguments {
     /// Locks the directory, so that no node writes to it.
     fn lock(&self) -> Result<DataDirectory, CliError> {
         let path = match &self.directory {
@@ -65,10 +66,10 @@ impl Target {
             None => data_directories(self.network.as_ref(), self.port)?.into_iter().next().unwrap_or_default(),
         };
         // Opening a store that does not exist would create it.
-        if !DiskStore::exists(&path) {
+        let Some(directory) = lookup::find(&Query::Directory(&path)).chain_directory() else {
             return Err(CliError::Usage(format!("DIR: there is no chain in {}", path.display())));
-        }
-        Ok(DataDirectory::open(&path)?)
+        };
+        Ok(DataDirectory::open(&directory)?)
     }
 
     fn store_in(&self, directory: &DataDirectory) -> Result<DiskStore, StoreError> {
@@ -84,8 +85,8 @@ impl Target {
 
 pub(super) fn run(command: &StoreCommand) -> Result<ExitCode, CliError> {
     match command {
-        StoreCommand::Check(target) => {
-            let (_directory, mut store) = target.open()?;
+        StoreCommand::Check(arguments) => {
+            let (_directory, mut store) = arguments.open()?;
             let mut shown = 0;
             let checked = store.check(|done, all| {
                 let percent = done * 100 / all.max(1);
@@ -104,8 +105,8 @@ pub(super) fn run(command: &StoreCommand) -> Result<ExitCode, CliError> {
             };
             write_stdout(&format!("the chain is intact: {blocks} blocks up to height {}{missing}\n", checked.height));
         }
-        StoreCommand::ClearFinality(target) => {
-            let (_directory, mut store) = target.open()?;
+        StoreCommand::ClearFinality(arguments) => {
+            let (_directory, mut store) = arguments.open()?;
             write_stdout(&match store.clear_finality()? {
                 Some(id) => {
                     format!("block {} is no longer final: the node will follow the branch with the most work\n", id.short())
@@ -113,9 +114,9 @@ pub(super) fn run(command: &StoreCommand) -> Result<ExitCode, CliError> {
                 None => "no block is final\n".to_owned(),
             });
         }
-        StoreCommand::Reset(target) => reset(target)?,
-        StoreCommand::Compact(target) => {
-            let (_directory, mut store) = target.open()?;
+        StoreCommand::Reset(arguments) => reset(arguments)?,
+        StoreCommand::Compact(arguments) => {
+            let (_directory, mut store) = arguments.open()?;
             let (before, after) = store.compact()?;
             write_stdout(&format!("{:.1} MB before, {:.1} MB now\n", before as f64 / 1e6, after as f64 / 1e6));
         }
@@ -123,9 +124,9 @@ pub(super) fn run(command: &StoreCommand) -> Result<ExitCode, CliError> {
     Ok(ExitCode::SUCCESS)
 }
 
-fn reset(target: &Target) -> Result<(), CliError> {
-    let directory = target.lock()?;
-    let forgotten = match target.store_in(&directory).and_then(|mut store| store.load()) {
+fn reset(arguments: &StoreArguments) -> Result<(), CliError> {
+    let directory = arguments.lock()?;
+    let forgotten = match arguments.store_in(&directory).and_then(|mut store| store.load()) {
         Ok(Some(stored)) => contents(&stored),
         Ok(None) => vec!["nothing, because the store was empty".to_owned()],
         // The store is damaged or has another chain, which are the usual reasons for a reset.

@@ -3,10 +3,11 @@
 use super::remote::TokenArguments;
 use crate::config::values::{self, NodeName};
 use crate::error::CliError;
+use crate::lookup::{self, Query};
 use crate::output::guard::Force;
-use crate::rpc::client::{self, ClientError};
+use crate::rpc::client::ClientError;
 use crate::session::display::DisplayArguments;
-use crate::session::{roster, start_runtime, thread_count};
+use crate::session::{start_runtime, thread_count};
 use crate::shutdown::Shutdown;
 use crate::watch::dashboard::Watch;
 use crate::watch::{operator, teacher};
@@ -82,9 +83,12 @@ fn origin(text: &str) -> Result<String, &'static str> {
 
 /// Checks what the user calls a node. One that doesn't run has no server to ask for its name, so it is followed by its port.
 fn source_of(node: &str) -> Result<String, CliError> {
-    match client::check_name(node) {
+    match lookup::check_name(node) {
         Ok(()) => Ok(node.to_owned()),
-        Err(error @ ClientError::NotANode { .. }) => Ok(roster::find(node).ok_or(error)?.source()),
+        Err(error @ ClientError::NotANode { .. }) => {
+            let entry = lookup::find(&Query::node(node)).on_roster().and_then(|local| local.entry);
+            Ok(entry.ok_or(error)?.source())
+        }
         Err(error) => Err(error.into()),
     }
 }

@@ -1,13 +1,14 @@
 //! Address and token of a server, in files for other programs of the same user.
 
+use super::Fingerprint;
 use super::limits::MIN_TOKEN;
-use super::names::NodeIdentity;
 use crate::output::is_disk_full;
 use rumormill_node::chain::Hash256;
 use rumormill_node::shared_sort::SharedSort;
 use rumormill_node::store::StoreError;
 use rumormill_node::store::directory::{self, replace_file};
 use rumormill_node::store::text_file::read_text;
+use serde::{Deserialize, Serialize};
 use std::fs::File;
 use std::io;
 use std::net::{Ipv4Addr, SocketAddr};
@@ -27,6 +28,14 @@ const UNREQUESTED_FILE: &str = "unrequested";
 /// Largest file that is read, in bytes. They contain a line or two.
 const MAX_FILE: u64 = 64 * 1_024;
 
+/// Who a single node is.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub(crate) struct NodeIdentity {
+    pub name: Option<String>,
+    /// 64 hex digits.
+    pub id: String,
+}
+
 /// Where a server writes its files.
 pub struct RpcDirectory {
     /// The node's data directory; `None`: that of the list is the only one.
@@ -39,6 +48,8 @@ pub struct RpcDirectory {
     token: Option<String>,
     is_unrequested: bool,
     identity: Option<NodeIdentity>,
+    /// Of the directories into which it has written its address.
+    fingerprints: Vec<Fingerprint>,
 }
 
 impl RpcDirectory {
@@ -51,7 +62,15 @@ impl RpcDirectory {
 
     /// Creates a directory for a run without a data directory. It is removed at the end.
     pub fn temporary() -> Self {
-        Self { data: None, listed: None, lock: None, token: None, is_unrequested: false, identity: None }
+        Self {
+            data: None,
+            listed: None,
+            lock: None,
+            token: None,
+            is_unrequested: false,
+            identity: None,
+            fingerprints: Vec::new(),
+        }
     }
 
     /// Marks the server as one that commands choose only if there is no other.
@@ -73,6 +92,10 @@ impl RpcDirectory {
 
     pub fn token_file(&self) -> Option<PathBuf> {
         self.path().map(|path| path.join(TOKEN_FILE))
+    }
+
+    pub(super) fn fingerprints(&self) -> &[Fingerprint] {
+        &self.fingerprints
     }
 
     /// Chooses the token, which stays the same while the server runs or its file exists. Nothing is written yet.
@@ -103,6 +126,8 @@ impl RpcDirectory {
                 Err(_) => {}
             }
         }
+        self.add_fingerprints();
+
         let mut files = Vec::new();
         files.extend(self.token_file().filter(|_| self.saved_token().as_ref() != Some(&token)).map(|path| (path, token.clone())));
         if let (Some(path), Some(data)) = (&self.listed, self.path()) {
@@ -123,9 +148,18 @@ impl RpcDirectory {
         result.map(|()| token)
     }
 
+    /// Earlier ones stay, because a directory that has been renamed since still has the address.
+    fn add_fingerprints(&mut self) {
+        for fingerprint in self.data.iter().chain(&self.listed).filter_map(|path| Fingerprint::of(path)) {
+            if !self.fingerprints.contains(&fingerprint) {
+                self.fingerprints.push(fingerprint);
+            }
+        }
+    }
+
     /// Removes the address.
     pub(super) fn remove(&mut self) {
-        // What remains of a killed process is recognized by its address, which does not answer.
+        // What remains of a killed process is recognized when nobody answers at its address, or another server does.
         if let Some(path) = self.data.take() {
             let _ = std::fs::remove_file(path.join(ADDRESS_FILE));
         }
@@ -236,7 +270,7 @@ pub struct Endpoint {
 }
 
 impl Endpoint {
-    /// Reads the files in a directory.
+    /// Reads the files in a directory. They may be stale or copied, which `Client::connect` checks.
     pub fn in_directory(path: &Path) -> Option<Self> {
         let address = read_line(&path.join(ADDRESS_FILE)).ok()?;
         let node = read_text(&path.join(NODE_FILE), MAX_FILE).unwrap_or_default();
@@ -261,25 +295,38 @@ impl Endpoint {
         }
     }
 
-    /// Leaves out the servers that clusters have by default, unless there are no others.
-    pub(crate) fn prefer_requested<T>(servers: &mut Vec<T>, endpoint: impl Fn(&T) -> &Self) {
-        if servers.iter().any(|server| !endpoint(server).is_unrequested) {
-            servers.retain(|server| !endpoint(server).is_unrequested);
-        }
-    }
-
     /// All running servers of this user.
     pub fn all() -> Vec<Self> {
         running().iter().filter_map(|path| Self::in_directory(path)).collect()
     }
+}
 
-    /// The servers of this user's single nodes that have this name or id.
-    pub(crate) fn called(text: &str) -> Vec<Self> {
-        let read = |path: &PathBuf| {
-            let identity: NodeIdentity = serde_json::from_slice(read_line(&path.join(IDENTITY_FILE)).ok()?.as_bytes()).ok()?;
-            Self::in_directory(path).filter(|server| identity.is_called(text, &server.name()))
-        };
-        running().iter().filter_map(read).collect()
+/// What the files in one directory say about a server. They may be stale or copied.
+pub(crate) struct AddressFile {
+    /// Where they are: in a data directory, or on the list of running servers.
+    pub folder: PathBuf,
+    /// That of the folder.
+    pub fingerprint: Option<Fingerprint>,
+    pub endpoint: Endpoint,
+    /// Only the list has it, and not for clusters or the earliest releases.
+    pub identity: Option<NodeIdentity>,
+}
+
+impl AddressFile {
+    pub(crate) fn read(folder: &Path) -> Option<Self> {
+        let endpoint = Endpoint::in_directory(folder)?;
+        let identity = read_line(&folder.join(IDENTITY_FILE)).ok().and_then(|json| serde_json::from_slice(json.as_bytes()).ok());
+        Some(Self { folder: folder.to_owned(), fingerprint: Fingerprint::of(folder), endpoint, identity })
+    }
+
+    /// Those on the list of this user's running servers.
+    pub(crate) fn listed() -> Vec<Self> {
+        running().iter().filter_map(|folder| Self::read(folder)).collect()
+    }
+
+    /// The port of the server.
+    pub(crate) fn port(&self) -> Option<u16> {
+        self.endpoint.address.rsplit_once(':')?.1.parse().ok()
     }
 }
 

@@ -1,7 +1,7 @@
 //! JSON-RPC 2.0 over HTTP and WebSocket, and pages for monitoring, for one node or a cluster.
 //!
 //! The `server` passes requests to the `methods`, which read the state of the run or query a node. It leaves its address and token in
-//! files, where the [`client`] of the same user finds them.
+//! files, where the `lookup` of the same user finds them for a [`client`].
 //!
 //! Without the cargo feature `rpc` there is neither a server nor a client.
 
@@ -9,10 +9,11 @@
 pub mod client;
 #[cfg_attr(not(feature = "rpc"), allow(dead_code, reason = "for the server"))]
 mod files;
+#[cfg_attr(not(feature = "rpc"), allow(dead_code, reason = "for the server"))]
+mod fingerprint;
 pub mod limits;
 #[cfg(feature = "rpc")]
 mod methods;
-mod names;
 #[cfg(feature = "rpc")]
 mod server;
 #[cfg(not(feature = "rpc"))]
@@ -21,10 +22,10 @@ mod without_server;
 pub use crate::compat::moved_from_rpc::*;
 #[cfg(feature = "rpc")]
 pub use client::is_server;
+pub(crate) use files::{AddressFile, NodeIdentity};
 pub use files::{Endpoint, RpcDirectory, TOKEN_VARIABLE, new_token, reachable, read_line, token_variable};
+pub(crate) use fingerprint::Fingerprint;
 pub use limits::PORT_OFFSET;
-#[cfg(feature = "wallet")]
-pub(crate) use methods::RpcError;
 #[cfg(feature = "rpc")]
 pub use methods::{
     Methods,
@@ -35,11 +36,10 @@ pub use methods::{
 };
 #[cfg(feature = "rpc")]
 pub(crate) use methods::{
-    SUBSCRIBE, document,
+    RpcError, SUBSCRIBE, document,
     node::SyncStatus,
     overview::{MissingPeer, Overview},
 };
-pub(crate) use names::{NodeIdentity, local_name};
 #[cfg(feature = "rpc")]
 pub use server::{Access, Caller, RpcServer, answer, request_move};
 #[cfg(not(feature = "rpc"))]

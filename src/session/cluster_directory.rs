@@ -1,83 +1,22 @@
 //! The data directory of a cluster, from which it resumes.
 //!
-//! `cluster.json` describes the cluster, and is always replaced as a whole. A directory becomes a cluster's when that file appears, so
-//! a first start that is killed earlier leaves nothing that a second one would mind. Each node has a data directory within it.
+//! A directory becomes a cluster's when its [`Description`] appears, so a first start that is killed earlier leaves nothing that a second
+//! one would mind. Each node has a data directory within it.
 
 use crate::error::CliError;
+use crate::lookup::description::{DESCRIPTION_FILE, Description};
 use rumormill_node::store::DataDirectory;
 use rumormill_node::store::directory::replace_file;
 use rumormill_node::store::limits::LOCK_FILE;
-use rumormill_node::store::text_file::read_text;
 use rumormill_node::util::lock;
-use rumormill_scenario::limits::MAX_FILE;
+use rumormill_scenario::Preset;
 use rumormill_scenario::values::is_system_file;
-use rumormill_scenario::{Preset, SavedNetwork};
-use serde::{Deserialize, Serialize};
-use serde_json::Value;
-use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 use std::sync::Mutex;
 use std::time::SystemTime;
 
-/// A new field that may be missing keeps the format. Any other change needs a new one, and a migration.
-const FORMAT: u64 = 1;
-const FILE: &str = "cluster.json";
 /// The copy of the preset's network file.
 const NETWORK_FILE: &str = "cluster-network";
-
-/// The content of [`FILE`]. It has no paths, so that the directory can be moved.
-#[derive(Clone, Serialize, Deserialize)]
-pub(crate) struct Description {
-    format: u64,
-    /// The name of the preset.
-    name: String,
-    /// When the first run began, in Unix milliseconds. The genesis block follows from it and the preset.
-    pub start_ms: u64,
-    /// The value of `--port`.
-    pub first_port: Option<u16>,
-    /// `None` until the nodes have started for the first time.
-    pub network: Option<SavedNetwork>,
-    /// As TOML, with all changes from the command line.
-    preset: String,
-}
-
-impl Description {
-    /// Reads the description in a directory; `None` if it has none.
-    pub(crate) fn read(directory: &Path) -> Result<Option<Self>, CliError> {
-        let text = match read_text(&directory.join(FILE), MAX_FILE) {
-            Ok(text) => text,
-            Err(error) if matches!(error.kind(), ErrorKind::NotFound | ErrorKind::NotADirectory) => return Ok(None),
-            Err(error) => return Err(unusable(directory, error)),
-        };
-
-        let value: Value = serde_json::from_str(&text).map_err(|error| unusable(directory, error))?;
-        if let Some(format) = value["format"].as_u64().filter(|format| *format != FORMAT) {
-            return Err(unusable(directory, format!("it has format {format}, and this version reads {FORMAT}. Use a newer one")));
-        }
-        Self::deserialize(value).map(Some).map_err(|error| unusable(directory, error))
-    }
-
-    /// The stored preset, with the changes of `--set`.
-    pub(crate) fn preset(&self, directory: &Path, changes: &[String]) -> Result<Preset, CliError> {
-        // The network file is found next to this path.
-        let path = directory.join(FILE).display().to_string();
-        let preset = Preset { name: self.name.clone(), ..Preset::parse_with(&path, &self.preset, changes)? };
-        if changes.is_empty() && self.network.as_ref().is_some_and(|network| !network.fits(&preset)) {
-            return Err(unusable(directory, "its nodes and links don't fit its preset"));
-        }
-        Ok(preset)
-    }
-
-    fn write(&self, directory: &Path) -> Result<(), String> {
-        let path = directory.join(FILE);
-        let text = serde_json::to_string_pretty(self).map_err(|error| error.to_string())? + "\n";
-        replace_file(&path, text.as_bytes()).map_err(|error| format!("cannot write {}: {error}", path.display()))
-    }
-}
-
-fn unusable(directory: &Path, reason: impl std::fmt::Display) -> CliError {
-    CliError::Runtime(format!("cannot use {}: {reason}", directory.join(FILE).display()))
-}
 
 /// The data directory of a cluster, locked by this process.
 pub(crate) struct ClusterDirectory {
@@ -131,7 +70,7 @@ impl ClusterDirectory {
 
 /// Accepts only what the system or an interrupted [`create`] leaves behind.
 fn check_is_empty(path: &Path) -> Result<(), CliError> {
-    let own = [LOCK_FILE.to_owned(), NETWORK_FILE.to_owned(), format!("{NETWORK_FILE}.new"), format!("{FILE}.new")];
+    let own = [LOCK_FILE.to_owned(), NETWORK_FILE.to_owned(), format!("{NETWORK_FILE}.new"), format!("{DESCRIPTION_FILE}.new")];
     let names = std::fs::read_dir(path).into_iter().flatten().flatten().map(|entry| entry.file_name());
     match names.filter(|name| !is_system_file(name) && !own.iter().any(|own| name == own.as_str())).min() {
         None => Ok(()),
@@ -149,14 +88,8 @@ fn create(path: &Path, preset: &Preset) -> Result<Description, String> {
     }
 
     let now = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default();
-    let description = Description {
-        format: FORMAT,
-        name: preset.name.clone(),
-        start_ms: u64::try_from(now.as_millis()).unwrap_or(u64::MAX),
-        first_port: None,
-        network: None,
-        preset: portable_text(preset),
-    };
+    let start_ms = u64::try_from(now.as_millis()).unwrap_or(u64::MAX);
+    let description = Description::new(preset.name.clone(), portable_text(preset), start_ms);
     description.write(path)?;
     Ok(description)
 }

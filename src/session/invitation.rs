@@ -1,53 +1,22 @@
-//! Lets a node from another terminal join a cluster on sockets.
-//!
-//! The genesis block of a cluster follows from its preset and its start time, which are too long for a command. So the cluster leaves
-//! them in a temporary directory while it runs, and `rumormill node --cluster` finds that by the id of the process. A cluster's data
-//! directory has them too.
+//! Lets a node from another terminal join a cluster on sockets: the cluster invites, and the node accepts or is advised to.
 
-use super::cluster_directory::Description;
 use crate::error::CliError;
+use crate::lookup::{self, InvitationFile, JoinPoint, Query};
 use rumormill_node::chain::{ChainSpec, NodeId};
 use rumormill_node::net::Transport;
 use rumormill_node::proto::{DialError, DisconnectReason, Event, EventSink, NodeEvent};
-use rumormill_node::store::text_file::read_text;
 use rumormill_node::util::lock;
 use rumormill_node::wire::ErrorCode;
-use rumormill_scenario::limits::MAX_FILE;
-use rumormill_scenario::values::shell;
 use rumormill_scenario::{NodeFactory, Preset, RunDirectory, system_time};
-use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 use std::net::{Ipv4Addr, SocketAddr};
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::sync::{Arc, Mutex};
-
-const FILE: &str = "cluster.json";
-
-#[derive(Clone, Serialize, Deserialize)]
-struct Content {
-    /// As TOML.
-    preset: String,
-    start_ms: u64,
-    /// Where the first node listens, on loopback.
-    port: u16,
-    /// Where all nodes listen.
-    #[serde(default)]
-    ports: BTreeSet<u16>,
-    /// The value of `--cluster` that joins it, quoted for a shell.
-    #[serde(default)]
-    argument: String,
-}
-
-impl Content {
-    fn read(directory: &Path) -> Option<Self> {
-        serde_json::from_slice(read_text(&directory.join(FILE), MAX_FILE).ok()?.as_bytes()).ok()
-    }
-}
 
 /// Offers a cluster to other terminals, until it is dropped.
 pub(super) struct Invitation {
     directory: RunDirectory,
-    content: Content,
+    file: InvitationFile,
 }
 
 impl Invitation {
@@ -55,34 +24,22 @@ impl Invitation {
     pub(super) fn new(preset: &Preset, start_ms: u64, data_directory: Option<&Path>) -> Option<Self> {
         let directory = RunDirectory::create(&std::env::temp_dir()).ok()?;
         directory.remove_abandoned();
-        let argument = match data_directory {
-            Some(path) => shell::quote(&path.to_string_lossy()).into_owned(),
-            None => std::process::id().to_string(),
-        };
-        Some(Self {
-            directory,
-            content: Content { preset: preset.to_toml(), start_ms, port: 0, ports: BTreeSet::new(), argument },
-        })
+        Some(Self { directory, file: InvitationFile::new(preset, start_ms, data_directory) })
     }
 
     /// The command, in a sentence.
     pub(super) fn text(&self) -> String {
-        format!("A node from another terminal joins with: rumormill node --cluster {}", self.content.argument)
+        format!("A node from another terminal joins with: {}", self.file.command())
     }
 
     /// Writes the file whenever a node listens on a new port.
     pub(super) fn sink(&self) -> EventSink {
-        let path = self.directory.path.join(FILE);
-        let content = Mutex::new(self.content.clone());
+        let directory = self.directory.path.clone();
+        let file = Mutex::new(self.file.clone());
         Arc::new(move |event| {
-            let Event::Listening { address } = event.event else { return };
-            let mut content = lock(&content);
-            if content.ports.is_empty() {
-                content.port = address.port();
-            }
-            if content.ports.insert(address.port()) {
+            if let Event::Listening { address } = event.event {
                 // If it fails, the node that wants to join says that it finds no cluster.
-                let _ = crate::output::file::write(&path, serde_json::json!(*content).to_string());
+                let _ = lock(&file).add_port(address.port(), &directory);
             }
         })
     }
@@ -98,45 +55,12 @@ pub(super) struct Cluster {
     pub names: Vec<(NodeId, String)>,
 }
 
-impl Cluster {
-    fn new(preset: &Preset, start_ms: u64, port: u16) -> Self {
-        let NodeFactory { spec, ids, .. } = NodeFactory::new(preset, Some(start_ms));
-        let names = (0..).zip(ids.iter()).map(|(index, id)| (*id, preset.node_name(index))).collect();
-        Self { spec, address: SocketAddr::from((Ipv4Addr::LOCALHOST, port)), transport: preset.transport.into(), names }
-    }
-}
-
-/// Finds a cluster by the id of its process, or by its data directory.
+/// Prepares to join the cluster with this process id or data directory.
 pub(super) fn accept(cluster: &Path) -> Result<Cluster, CliError> {
-    match cluster.to_str().and_then(|text| text.parse().ok()) {
-        Some(process) => of_process(process),
-        None => in_directory(cluster),
-    }
-}
-
-fn of_process(process: u32) -> Result<Cluster, CliError> {
-    let content = RunDirectory::of_process(&std::env::temp_dir(), process).find_map(|directory| Content::read(&directory));
-    let Some(Content { preset, start_ms, port, .. }) = content else {
-        return Err(CliError::Usage(format!(
-            "--cluster {process}: this process runs no cluster on sockets. Start one with `rumormill cluster ring-8`; its key i shows the number"
-        )));
-    };
-    let preset = Preset::parse("cluster", &preset).map_err(|error| CliError::Runtime(format!("--cluster {process}: {error}")))?;
-    Ok(Cluster::new(&preset, start_ms, port))
-}
-
-/// The cluster need not run at the moment, because it returns to its ports.
-fn in_directory(path: &Path) -> Result<Cluster, CliError> {
-    let missing = || {
-        let path = path.to_string_lossy();
-        CliError::Usage(format!(
-            "--cluster {path}: no cluster has run in this directory. Start one with `rumormill cluster --data-dir {}`",
-            shell::quote(&path)
-        ))
-    };
-    let description = Description::read(path)?.ok_or_else(missing)?;
-    let port = description.network.iter().flat_map(|network| network.ports()).flatten().next().ok_or_else(missing)?;
-    Ok(Cluster::new(&description.preset(path, &[])?, description.start_ms, port))
+    let JoinPoint { preset, start_ms, port } = lookup::join_point(cluster)?;
+    let NodeFactory { spec, ids, .. } = NodeFactory::new(&preset, Some(start_ms));
+    let names = (0..).zip(ids.iter()).map(|(index, id)| (*id, preset.node_name(index))).collect();
+    Ok(Cluster { spec, address: SocketAddr::from((Ipv4Addr::LOCALHOST, port)), transport: preset.transport.into(), names })
 }
 
 /// Warns in `events` when the node dials a local cluster that it hasn't joined, and names the command that joins it.
@@ -151,8 +75,8 @@ pub(super) fn advise(events: EventSink) -> EventSink {
         let events = Arc::clone(&events);
         // The node must not wait for the disk. Without a thread, it only gives no advice.
         let _ = std::thread::Builder::new().name("advice".to_owned()).spawn(move || {
-            let Some(content) = running().find(|content| content.ports.contains(&address.port())) else { return };
-            let command = format!("rumormill node --cluster {}", content.argument);
+            let Some(invitation) = lookup::find(&Query::ClusterPort(address.port())).invitations().pop() else { return };
+            let command = invitation.command();
             let text = format!("{address} belongs to a cluster, which has its own chain. Join it with `{command}`");
             events(NodeEvent { at: system_time(), node: 0, event: Event::Warning { text } });
         });
@@ -170,10 +94,4 @@ fn mismatched_address(event: &Event) -> Option<SocketAddr> {
         } => Some(*address),
         _ => None,
     }
-}
-
-/// The invitations of this user's clusters.
-fn running() -> impl Iterator<Item = Content> {
-    let directories: Vec<PathBuf> = RunDirectory::in_use(&std::env::temp_dir()).collect();
-    directories.into_iter().filter_map(|directory| Content::read(&directory))
 }

@@ -23,8 +23,6 @@ pub mod log;
 pub(crate) mod node;
 mod plan;
 pub(crate) mod replay;
-#[cfg_attr(not(feature = "rpc"), allow(dead_code, reason = "for `watch` and `status`"))]
-pub(crate) mod roster;
 pub(crate) mod rpc;
 mod runtime;
 pub(crate) mod signals;

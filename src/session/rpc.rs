@@ -1,8 +1,9 @@
 //! Starts the RPC server of a session, and keeps servers off the ports that nodes need.
 
 use crate::error::CliError;
+use crate::lookup::{self, Query};
 use crate::output::write_stderr;
-use crate::rpc::{self, Endpoint, ListenAddress, NodeIdentity, PORT_OFFSET, RpcDirectory, RpcServer};
+use crate::rpc::{self, ListenAddress, NodeIdentity, PORT_OFFSET, RpcDirectory, RpcServer};
 use rumormill_node::Node;
 use rumormill_node::net::bind_tcp;
 use rumormill_node::proto::{Command, Time};
@@ -102,9 +103,8 @@ pub(crate) async fn free_address(wanted: SocketAddr) -> (SocketAddr, Option<Stri
     if port == 0 || !is_in_use() {
         return (wanted, None);
     }
-    let is_there = |endpoint: &Endpoint| endpoint.address.rsplit_once(':').is_some_and(|(_, used)| used.parse() == Ok(port));
-    if let Some(server) = Endpoint::all().into_iter().find(is_there)
-        && rpc::request_move(&server).await
+    if let Some(server) = lookup::find(&Query::port(port)).servers().iter().find(|server| server.port() == Some(port))
+        && rpc::request_move(&server.endpoint).await
     {
         return (wanted, None);
     }

@@ -3,10 +3,11 @@
 use super::remote::follow_new;
 use super::{NodeCommands, conversation, follow};
 use crate::error::CliError;
+use crate::lookup::{self, Query};
 use crate::output::guard::{Files, Force};
 use crate::output::report::ReportArguments;
+use crate::session::Outputs;
 use crate::session::display::DisplayArguments;
-use crate::session::{Outputs, roster};
 use rumormill_node::proto::EventSink;
 use rumormill_scenario::class::{Aggregator, SourceName};
 use rumormill_scenario::state::model::{ClassTopology, NodeState, Snapshot, UserCommand};
@@ -112,7 +113,7 @@ fn dismiss(index: u32, aggregator: &Aggregator, snapshot: &Snapshot, outputs: &O
     }
 
     let (source, _) = aggregator.find(index)?;
-    let stopped = roster::find(&source.to_string()).and_then(|entry| entry.stopped());
+    let stopped = lookup::find(&Query::node(&source.to_string())).stopped();
     outputs.control(RunEvent::Removed { node: index });
     Some(match stopped.map_or(Ok(()), |node| node.entry.remove()) {
         Ok(()) => format!("{} is hidden until it starts again; its data stays", node.name),

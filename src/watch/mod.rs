@@ -7,6 +7,7 @@
 mod commands;
 #[cfg(feature = "rpc")]
 mod conversation;
+#[cfg(feature = "rpc")]
 pub(crate) mod dashboard;
 mod feed;
 #[cfg(feature = "rpc")]

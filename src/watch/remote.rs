@@ -1,9 +1,9 @@
 //! Follows nodes through their RPC servers.
 
 use super::NodeCommands;
-use crate::rpc::Endpoint;
+use crate::lookup::{self, Query, roster};
 use crate::rpc::client::{Client, ClientError, Subscription};
-use crate::session::{log, roster};
+use crate::session::log;
 use rumormill_node::proto::Time;
 use rumormill_node::shared_sort::SharedSort;
 use rumormill_scenario::class::{Aggregator, OfflineNode, SourceName};
@@ -33,14 +33,16 @@ const SEARCH: Duration = Duration::from_secs(1);
 
 /// The user's nodes on this machine by port: those that run, and those that have crashed lately. If none runs, the user's clusters too.
 pub(super) fn own_nodes() -> Vec<String> {
-    let (mut servers, mut clusters): (Vec<_>, Vec<_>) = Endpoint::all().into_iter().partition(|server| server.node.is_some());
-    if servers.is_empty() {
-        Endpoint::prefer_requested(&mut clusters, |cluster| cluster);
-        servers = clusters;
+    let found = lookup::find(&Query::Any);
+    let crashed = found.crashed(system_time());
+    let mut servers = found.servers();
+    if servers.iter().any(|server| server.endpoint.node.is_some()) {
+        servers.retain(|server| server.endpoint.node.is_some());
     }
+    lookup::prefer_requested(&mut servers, |server| &server.endpoint);
 
-    let mut nodes: Vec<_> = servers.iter().map(Endpoint::name).collect();
-    nodes.extend(roster::crashed(system_time()).iter().map(|node| node.entry.source()));
+    let mut nodes: Vec<_> = servers.iter().map(|server| server.endpoint.name()).collect();
+    nodes.extend(crashed.iter().map(|node| node.entry.source()));
     nodes.shared_sort_by_key(|name| (name.len(), name.clone()));
     nodes.dedup();
     nodes
@@ -145,19 +147,20 @@ impl Watched {
 
     /// Shows what the data directory of one of the user's nodes says about an outage, and returns the better reason if it has one.
     fn explain(&mut self, outage: Outage) -> Outage {
-        let Some(entry) = roster::find(&self.source.to_string()) else { return outage };
+        let Some(local) = lookup::find(&Query::node(&self.source.to_string())).on_roster() else { return outage };
+        let Some(entry) = &local.entry else { return outage };
 
         // An earlier run, or an earlier node on this port, is not the one that was watched.
-        if let Some(stopped) = entry.stopped().filter(|stopped| self.attached.is_none_or(|at| stopped.at + LAST_BEAT >= at)) {
+        if let Some(stopped) = local.stopped().filter(|stopped| self.attached.is_none_or(|at| stopped.at + LAST_BEAT >= at)) {
             if self.ended != Some(stopped.at) {
-                self.show_offline(&entry, stopped.journal);
+                self.show_offline(entry, stopped.journal);
                 self.ended = Some(stopped.at);
             }
             return Outage::Stopped(stopped.reason);
         }
         // Without this, a node that was frozen all along would not even have a name.
         if matches!(outage, Outage::Silent(_)) && self.attached.is_none() && self.outage.is_none() {
-            self.show_offline(&entry, entry.journal());
+            self.show_offline(entry, entry.journal());
         }
         outage
     }
@@ -173,9 +176,7 @@ impl Watched {
     /// has happened meanwhile.
     async fn forward(&mut self, client: &Client) -> Result<(), ClientError> {
         let (state, mut events) = subscribe(client).await?;
-        // A port on loopback can also be a tunnel to another machine.
-        let is_listed = Endpoint::all().iter().any(|own| own.address == client.endpoint.address);
-        self.was_local = is_listed || Path::new(&self.source.to_string()).is_dir();
+        self.was_local = lookup::is_own(&client.endpoint) || Path::new(&self.source.to_string()).is_dir();
         self.aggregator.attach(&self.source, &state.iter().map(|line| line.get()).collect::<Vec<_>>(), self.was_local);
         drop(state);
         self.outage = None;

@@ -49,9 +49,9 @@ const SCENARIO: [&str; 12] =
 const UI: [&str; 11] = ["style", "view_id", "keys", "canvas", "state", "widgets", "input", "panels", "views", "app", "terminal"];
 
 /// The same for the program.
-const PROGRAM: [&str; 16] = [
-    "error", "own_path", "timer", "output", "shutdown", "live_run", "rpc", "config", "program", "export", "page", "wallet",
-    "session", "study", "watch", "cli",
+const PROGRAM: [&str; 17] = [
+    "error", "own_path", "timer", "output", "shutdown", "live_run", "rpc", "config", "lookup", "program", "export", "page",
+    "wallet", "session", "study", "watch", "cli",
 ];
 
 #[test]

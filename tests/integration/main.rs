@@ -14,6 +14,7 @@ mod foreign_text;
 mod fuzz;
 mod killed_sync;
 mod lessons;
+mod lookup;
 mod no_false_bans;
 mod operators;
 mod other_systems;

@@ -13,7 +13,7 @@ use tokio::net::TcpStream;
 use tokio::sync::{mpsc, oneshot};
 use tokio::time::{Instant, timeout};
 use tokio_tungstenite::WebSocketStream;
-use tokio_tungstenite::tungstenite::handshake::client::Request as Handshake;
+use tokio_tungstenite::tungstenite::handshake::client::{Request as Handshake, Response};
 use tokio_tungstenite::tungstenite::protocol::WebSocketConfig;
 use tokio_tungstenite::tungstenite::{Bytes, Error, Message};
 
@@ -66,14 +66,14 @@ impl Subscription {
 }
 
 impl Connection {
-    /// Sends the handshake over a new TCP connection.
-    pub(super) async fn open(stream: TcpStream, handshake: Handshake) -> Result<Self, Error> {
+    /// Sends the handshake over a new TCP connection. Also returns the answer to it.
+    pub(super) async fn open(stream: TcpStream, handshake: Handshake) -> Result<(Self, Response), Error> {
         stream.set_nodelay(true)?;
         let config = WebSocketConfig::default().max_message_size(Some(RESPONSE_BYTES)).max_frame_size(Some(RESPONSE_BYTES));
-        let (socket, _) = tokio_tungstenite::client_async_with_config(handshake, stream, Some(config)).await?;
+        let (socket, response) = tokio_tungstenite::client_async_with_config(handshake, stream, Some(config)).await?;
         let (calls, queued) = mpsc::channel(CALLS);
         tokio::spawn(serve(socket, queued));
-        Ok(Self { calls })
+        Ok((Self { calls }, response))
     }
 
     async fn send(&self, method: &str, parameters: Value, events: Option<mpsc::Sender<Answer>>) -> Answer {

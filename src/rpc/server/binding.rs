@@ -1,9 +1,12 @@
 //! Where a server listens and is found, and how it leaves its port to a node that needs it.
 
 use super::FAILURE;
+use super::access::Response;
 use crate::error::CliError;
+use crate::rpc::fingerprint::DIRECTORIES_HEADER;
 use crate::rpc::limits::{ACCEPT_RETRY, PUBLISH_RETRY};
-use crate::rpc::{Context, Endpoint, ListenAddress, RpcDirectory};
+use crate::rpc::{Context, Endpoint, Fingerprint, ListenAddress, RpcDirectory};
+use http::HeaderValue;
 use rumormill_node::util::lock;
 use rumormill_scenario::state::diagnosis::RPC_PORT;
 use std::io;
@@ -52,6 +55,15 @@ impl Binding {
         if std::mem::replace(&mut *lock(&self.retry), retry).is_some() != retry.is_some() {
             self.context.report(FAILURE, error);
         }
+    }
+
+    /// Names the directories that have the address, so that a client can tell if stale or copied files have led it here.
+    pub(super) fn identify(&self, mut response: Response) -> Response {
+        let directories = lock(&self.directory).as_ref().map(|directory| Fingerprint::join(directory.fingerprints()));
+        if let Ok(value) = HeaderValue::from_str(&directories.unwrap_or_default()) {
+            response.headers_mut().insert(DIRECTORIES_HEADER, value);
+        }
+        response
     }
 
     /// Waits until [`Binding::publish`] has to be called again.

@@ -237,7 +237,7 @@ impl Service {
         let access = match self.rules.check(&request) {
             Ok(access) => access,
             // A page has to be able to read why it was refused.
-            Err((status, reason)) => return allow_origin(response(status, reason), origin),
+            Err((status, reason)) => return allow_origin(self.binding.identify(response(status, reason)), origin),
         };
         if request.uri().path() == MOVE {
             let moves = access == Access::Write && self.binding.request_move();
@@ -247,7 +247,7 @@ impl Service {
         // Clients also offer other protocols, such as h2c, and a server that does not have them ignores that (RFC 9110, 7.8).
         let mut offers = request.headers().get_all(UPGRADE).iter().flat_map(|value| value.as_bytes().split(|byte| *byte == b','));
         if offers.any(|offer| offer.trim_ascii().eq_ignore_ascii_case(b"websocket")) {
-            return self.upgrade(request, caller, Arc::clone(&slot));
+            return self.binding.identify(self.upgrade(request, caller, Arc::clone(&slot)));
         }
         allow_origin(post(request, &caller).await, origin)
     }

@@ -2,8 +2,9 @@
 //!
 //! A node adds a small JSON file when it starts. What became of it is in its own journal.
 
-use super::journal;
-use crate::rpc::{Endpoint, NodeIdentity, local_name};
+use super::query::local_name;
+use super::{Query, find, journal};
+use crate::rpc::NodeIdentity;
 use rumormill_node::chain::{Hash256, NodeId};
 use rumormill_node::proto::Time;
 use rumormill_node::shared_sort::SharedSort;
@@ -48,11 +49,12 @@ pub(crate) struct Stopped {
 
 impl Entry {
     /// Lists the node in place of those that had its port or its directory, and removes the entries that have expired.
-    pub(super) fn add(&self, now: Time) -> io::Result<()> {
+    pub(crate) fn add(&self, now: Time) -> io::Result<()> {
         let list = list()?;
         create_private(&list)?;
-        for other in all() {
-            let has_expired = other.stopped().is_some_and(|stopped| stopped.has_expired(now));
+        for local in find(&Query::Any).0 {
+            let Some(other) = &local.entry else { continue };
+            let has_expired = local.stopped().is_some_and(|stopped| stopped.has_expired(now));
             if has_expired || other.address == self.address || !other.directory.is_dir() {
                 // Another node may have done the same.
                 let _ = other.remove();
@@ -84,12 +86,8 @@ impl Entry {
         self.name.as_ref().map_or_else(|| self.source(), |name| format!("{name} ({})", self.source()))
     }
 
-    /// Whether a user means this node.
-    fn is_called(&self, text: &str) -> bool {
-        let identity = NodeIdentity { name: self.name.clone(), id: self.id.to_string() };
-        local_name(text) == self.source()
-            || identity.is_called(text, &self.source())
-            || fs::canonicalize(text).is_ok_and(|path| fs::canonicalize(&self.directory).is_ok_and(|own| own == path))
+    pub(super) fn identity(&self) -> NodeIdentity {
+        NodeIdentity { name: self.name.clone(), id: self.id.to_string() }
     }
 
     /// What its server would say about its run.
@@ -103,42 +101,25 @@ impl Entry {
         journal::inspect(&self.directory)
     }
 
-    /// `None` while its process exists, and if its journal is gone.
-    pub(crate) fn stopped(&self) -> Option<Stopped> {
+    /// How its last run has ended, if its journal says so.
+    pub(super) fn stopped(&self) -> Option<Stopped> {
         let journal = self.journal();
         let is_about_run =
             |what: &Happening| what.ending().is_some() || matches!(what, Happening::Started | Happening::Silent { .. });
         let end = journal.iter().rfind(|incident| is_about_run(&incident.what))?.clone();
         let reason = end.what.ending()?;
-
-        // An earlier release doesn't lock its journal.
-        if Endpoint::all().iter().any(|server| server.directory.as_ref() == Some(&self.directory)) {
-            return None;
-        }
         Some(Stopped { entry: self.clone(), journal, at: end.at, reason, is_clean: end.what == Happening::Stopped })
     }
 }
 
 impl Stopped {
-    fn has_expired(&self, now: Time) -> bool {
+    pub(super) fn has_expired(&self, now: Time) -> bool {
         now.since(self.at) > KEPT
     }
 }
 
-/// The listed node that a user means.
-pub(crate) fn find(text: &str) -> Option<Entry> {
-    all().into_iter().find(|entry| entry.is_called(text))
-}
-
-/// The nodes that have crashed or failed within the last day, and whose ports no other node has taken since.
-pub(crate) fn crashed(now: Time) -> Vec<Stopped> {
-    let running: Vec<String> = Endpoint::all().iter().map(Endpoint::name).collect();
-    let stopped = all().into_iter().filter(|entry| !running.contains(&entry.source())).filter_map(|entry| entry.stopped());
-    stopped.filter(|node| !node.is_clean && !node.has_expired(now)).collect()
-}
-
 /// All entries that can be read, by port.
-fn all() -> Vec<Entry> {
+pub(super) fn entries() -> Vec<Entry> {
     let files = list().and_then(fs::read_dir).into_iter().flatten().flatten();
     let mut entries: Vec<Entry> = files.filter_map(|file| read(&file.path())).collect();
     entries.shared_sort_by_key(|entry| entry.address);

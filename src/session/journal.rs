@@ -1,13 +1,10 @@
 //! Keeps the journal of a single node in its data directory, and notices when the node has not run.
 //!
-//! A thread wakes up every second, saves the journal if that has changed, and leaves a sign of life. [`files`] describes both.
-
-mod files;
-
-pub(super) use files::inspect;
+//! A thread wakes up every second, saves the journal if that has changed, and leaves a sign of life. [`crate::lookup::journal`]
+//! describes both.
 
 use super::LiveRun;
-use files::Files;
+use crate::lookup::journal::JournalFiles;
 use rumormill_node::proto::Time;
 use rumormill_node::util::sanitize;
 use rumormill_scenario::state::model::LogLevel;
@@ -43,7 +40,7 @@ impl Keeper {
                 report(RunEvent::Incidents { node: 0, incidents });
             }
         };
-        let mut files = directory.map(Files::new);
+        let mut files = directory.map(JournalFiles::new);
         if let Some(files) = &mut files {
             add(files.earlier_runs(run.info().start));
             files.update(with_start(&run), run.clock_lead());

@@ -25,7 +25,7 @@ const RUNNING_FILE: &str = "running";
 const MAX_FILE: usize = 1 << 20;
 
 /// If they cannot be written, the node runs all the same. Its store reports a full disk.
-pub(super) struct Files {
+pub(crate) struct JournalFiles {
     directory: PathBuf,
     saved: Vec<Incident>,
     /// The time of each incident in the file, by its time in this run.
@@ -33,13 +33,13 @@ pub(super) struct Files {
     running: Option<File>,
 }
 
-impl Files {
-    pub(super) fn new(directory: &Path) -> Self {
+impl JournalFiles {
+    pub(crate) fn new(directory: &Path) -> Self {
         Self { directory: directory.to_owned(), saved: Vec::new(), times: SmallMap::new(), running: None }
     }
 
     /// The saved journal, and the crash with which it ends. All of its times are before `start`.
-    pub(super) fn earlier_runs(&mut self, start: Time) -> Vec<Incident> {
+    pub(crate) fn earlier_runs(&mut self, start: Time) -> Vec<Incident> {
         let (mut incidents, is_complete) = read(&self.directory);
         if !is_complete {
             // The next save would overwrite the rest. If renaming fails, so does that.
@@ -61,7 +61,7 @@ impl Files {
     }
 
     /// `lead` is how far the times of this run are ahead of the system clock.
-    pub(super) fn update(&mut self, journal: Vec<Incident>, lead: Duration) {
+    pub(crate) fn update(&mut self, journal: Vec<Incident>, lead: Duration) {
         self.save(journal, lead);
         self.running = self.running.take().or_else(|| self.create_running_file());
         self.running.take_if(|file| file.set_modified(SystemTime::now()).is_err());
@@ -96,7 +96,7 @@ impl Files {
         is_saved
     }
 
-    pub(super) fn finish(mut self, journal: Vec<Incident>, lead: Duration, is_clean: bool) {
+    pub(crate) fn finish(mut self, journal: Vec<Incident>, lead: Duration, is_clean: bool) {
         // A failure that cannot be saved is at least reported as a crash.
         if self.save(journal, lead) || is_clean {
             // Windows removes no open files.
@@ -108,7 +108,7 @@ impl Files {
 
 /// The journal of a node that doesn't answer. It ends with a silence if the node's process still exists, and otherwise with the end
 /// of its last run. Nothing in the directory changes.
-pub(crate) fn inspect(directory: &Path) -> Vec<Incident> {
+pub(super) fn inspect(directory: &Path) -> Vec<Incident> {
     let running = File::open(directory.join(RUNNING_FILE));
     let is_alive = running.is_ok_and(|file| matches!(file.try_lock_shared(), Err(TryLockError::WouldBlock)));
 
@@ -144,7 +144,7 @@ mod tests {
     const NO_LEAD: Duration = Duration::ZERO;
 
     fn saved(directory: &Path) -> Vec<Incident> {
-        Files::new(directory).earlier_runs(Time::MAX)
+        JournalFiles::new(directory).earlier_runs(Time::MAX)
     }
 
     fn happenings(directory: &Path) -> Vec<Happening> {
@@ -164,13 +164,13 @@ mod tests {
         let directory = tempfile::tempdir().unwrap();
         let directory = directory.path();
         assert_eq!(happenings(directory), []);
-        let mut files = Files::new(directory);
+        let mut files = JournalFiles::new(directory);
         files.update(run_at(1)[..1].to_vec(), NO_LEAD);
         assert_eq!(happenings(directory), [Started, Crashed]);
 
         let obstacle = directory.join("journal.jsonl.new");
         fs::create_dir(&obstacle).unwrap();
-        Files::new(directory).finish(run_at(1), NO_LEAD, false);
+        JournalFiles::new(directory).finish(run_at(1), NO_LEAD, false);
         assert_eq!(happenings(directory), [Started, Crashed]);
 
         fs::remove_dir(obstacle).unwrap();
@@ -182,7 +182,7 @@ mod tests {
     fn others_tell_a_frozen_node_from_a_dead_one() {
         let directory = tempfile::tempdir().unwrap();
         let last = || inspect(directory.path()).pop().unwrap().what;
-        let mut files = Files::new(directory.path());
+        let mut files = JournalFiles::new(directory.path());
         files.update(run_at(1)[..1].to_vec(), NO_LEAD);
         assert_eq!(last(), Happening::Silent { time: None });
 
@@ -217,9 +217,9 @@ mod tests {
     #[test]
     fn run_with_a_clock_that_is_behind_changes_no_saved_time() {
         let directory = tempfile::tempdir().unwrap();
-        Files::new(directory.path()).finish(run_at(900), NO_LEAD, true);
+        JournalFiles::new(directory.path()).finish(run_at(900), NO_LEAD, true);
 
-        let mut files = Files::new(directory.path());
+        let mut files = JournalFiles::new(directory.path());
         let earlier = files.earlier_runs(Time(100));
         assert_eq!(times(&earlier), [98, 99]);
         files.finish([earlier, run_at(100)].concat(), NO_LEAD, true);
@@ -229,7 +229,7 @@ mod tests {
     #[test]
     fn clock_that_is_set_back_during_a_run_dates_only_later_incidents() {
         let directory = tempfile::tempdir().unwrap();
-        let mut files = Files::new(directory.path());
+        let mut files = JournalFiles::new(directory.path());
         files.update(run_at(900)[..1].to_vec(), NO_LEAD);
         files.finish(run_at(900), Duration::from_micros(500), true);
         assert_eq!(times(&saved(directory.path())), [900, 410]);

@@ -1,0 +1,156 @@
+//! Connects to the RPC server of the node that a user names.
+//!
+//! | The user gave | Tried in this order |
+//! |---|---|
+//! | Nothing | The only one of the user's servers that answers |
+//! | A port or an address | The user's node or server there; a node of one of the user's clusters; the ports that its server may have |
+//! | A directory | The server of its address file |
+//! | A name | A node of one of the user's clusters; the user's single node with that name or id |
+
+use super::query::Address;
+use super::{Query, find, members, owner, prefer_requested};
+use crate::rpc::client::{CallError, Client, ClientError, ConnectError, greet};
+use crate::rpc::{AddressFile, Endpoint, PORT_OFFSET, ports_of};
+use serde_json::{Value, json};
+use std::net::SocketAddr;
+use std::path::Path;
+use tokio::task::JoinHandle;
+
+impl Client {
+    /// Connects to a node: its port on this machine, HOST:PORT, its data directory, its name or its id. Without a name,
+    /// connects to the only node that runs. `token` replaces the one in the data directory.
+    ///
+    /// It fails if stale or copied files lead to the server of another node.
+    pub async fn connect(node: Option<&str>, token: Option<String>) -> Result<Self, ClientError> {
+        let Some(node) = node else { return connect_to_only().await };
+        let query = Query::node(node);
+        let servers = find(&query).servers();
+
+        let may_be_member = servers.is_empty() || matches!(query, Query::Name(_));
+        if may_be_member && let Some(client) = members::connect(node, token.as_deref()).await? {
+            return Ok(client);
+        }
+
+        let connected = match query {
+            Query::Address(address) if servers.is_empty() => guess(address, token).await,
+            Query::Address(_) => first_to_answer(servers, token).await,
+            _ => first_to_answer(vec![exactly_one(node, servers)?], token).await,
+        };
+        connected.map_err(|error| error.about(node))
+    }
+
+    /// Connects to the same node again after a restart, which may have given its server another port and token.
+    #[cfg(feature = "wallet")]
+    pub(crate) async fn reconnect(&self, token: Option<String>) -> Result<Self, ClientError> {
+        let mut client = Self::connect(Some(&self.endpoint.name()), token).await?;
+        client.member.clone_from(&self.member);
+        Ok(client)
+    }
+}
+
+/// Checks whether a node can have this name.
+pub(crate) fn check_name(node: &str) -> Result<(), ClientError> {
+    let query = Query::node(node);
+    // Only its server can tell the names in a cluster.
+    let (clusters, _) = members::places(node);
+    if matches!(query, Query::Address(_)) || Path::new(node).is_dir() || !clusters.is_empty() {
+        return Ok(());
+    }
+    exactly_one(node, find(&query).servers()).map(drop)
+}
+
+fn exactly_one(node: &str, mut servers: Vec<AddressFile>) -> Result<AddressFile, ClientError> {
+    if servers.len() > 1 {
+        return Err(ClientError::SeveralNodes(servers.iter().map(|server| server.endpoint.name()).collect()));
+    }
+    servers.pop().ok_or_else(|| ClientError::NotANode { node: node.to_owned() })
+}
+
+async fn connect_to_only() -> Result<Client, ClientError> {
+    let mut clients = Vec::new();
+    for attempt in open_all(find(&Query::Any).servers()) {
+        clients.extend(attempt.result().await.ok());
+    }
+
+    prefer_requested(&mut clients, |client| &client.endpoint);
+    if clients.len() > 1 {
+        return Err(ClientError::SeveralNodes(clients.iter().map(|client| client.endpoint.name()).collect()));
+    }
+    clients.pop().ok_or(ClientError::NoNode)
+}
+
+async fn first_to_answer(mut servers: Vec<AddressFile>, token: Option<String>) -> Result<Client, ConnectError> {
+    for server in &mut servers {
+        server.endpoint.token = token.clone().or(server.endpoint.token.take());
+    }
+
+    let mut reason = ConnectError::Refused;
+    for attempt in open_all(servers) {
+        match attempt.result().await {
+            Ok(client) => return Ok(client),
+            Err(error) => reason = reason.max(error),
+        }
+    }
+    Err(reason)
+}
+
+/// A connection that is being opened. Attempts run side by side, so that several servers that hang take no longer than one.
+pub(super) struct Attempt(JoinHandle<Result<Client, ConnectError>>);
+
+impl Attempt {
+    pub(super) async fn result(self) -> Result<Client, ConnectError> {
+        self.0.await.map_err(|error| ConnectError::Other(error.to_string()))?
+    }
+}
+
+pub(super) fn open_all(servers: Vec<AddressFile>) -> Vec<Attempt> {
+    servers.into_iter().map(|server| Attempt(tokio::spawn(open(server)))).collect()
+}
+
+/// Connects to the address in a file, if the server there has written that file.
+async fn open(file: AddressFile) -> Result<Client, ConnectError> {
+    let greeting = greet(file.endpoint.clone()).await?;
+    // This comes first, because a wrong server is also the reason for a wrong token.
+    owner::check(&file, greeting.directories.as_deref())?;
+    greeting.client
+}
+
+/// Looks for the server of a node that no file describes, as one of another user or on another machine.
+///
+/// A server whose node has the port is the right one. Failing that, one at the usual distance or on the port itself will do, because
+/// ports can be mapped and a cluster has many nodes, unless it is known to be the server of another node.
+async fn guess(node: Address<'_>, token: Option<String>) -> Result<Client, ConnectError> {
+    let mut attempts = Vec::new();
+    for port in ports_of(node.port).chain([node.port]) {
+        let endpoint = Endpoint { address: node.with_port(port), token: token.clone(), ..Endpoint::default() };
+        attempts.push((port, Attempt(tokio::spawn(async { greet(endpoint).await?.client }))));
+    }
+
+    let mut likely = None;
+    let mut reason = ConnectError::Refused;
+    for (port, attempt) in attempts {
+        let is_usual = port == node.port || node.port.checked_add(PORT_OFFSET) == Some(port);
+        let other = match with_node_port(attempt).await {
+            Ok((client, Some(found))) if found == node.port => return Ok(client),
+            _ if !is_usual => continue,
+            other => other,
+        };
+        match owner::check_guess(&node.with_port(port), node.port).and(other) {
+            Ok((client, _)) => likely = likely.or(Some(client)),
+            Err(error) => reason = reason.max(error),
+        }
+    }
+    likely.ok_or(reason)
+}
+
+/// The client of an attempt, and the port of the server's node if it names one.
+async fn with_node_port(attempt: Attempt) -> Result<(Client, Option<u16>), ConnectError> {
+    let client = attempt.result().await?;
+    let status = match client.try_call::<Value>("node_status", json!({})).await {
+        // A node's port for peers accepts a WebSocket too, for web pages, and closes it at the first request.
+        Err(CallError::Lost) => return Err(ConnectError::NoServer),
+        status => status.unwrap_or_default(),
+    };
+    let address = status["address"].as_str().and_then(|text| text.parse::<SocketAddr>().ok());
+    Ok((client, address.map(|address| address.port())))
+}

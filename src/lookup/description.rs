@@ -1,0 +1,74 @@
+//! The file that describes the cluster in a data directory, whether it runs or not. It is always replaced as a whole.
+
+use crate::error::CliError;
+use rumormill_node::store::directory::replace_file;
+use rumormill_node::store::text_file::read_text;
+use rumormill_scenario::limits::MAX_FILE;
+use rumormill_scenario::{Preset, SavedNetwork};
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
+use std::io::ErrorKind;
+use std::path::Path;
+
+/// A new field that may be missing keeps the format. Any other change needs a new one, and a migration.
+const FORMAT: u64 = 1;
+pub(crate) const DESCRIPTION_FILE: &str = "cluster.json";
+
+/// The content of [`DESCRIPTION_FILE`]. It has no paths, so that the directory can be moved.
+#[derive(Clone, Serialize, Deserialize)]
+pub(crate) struct Description {
+    format: u64,
+    /// The name of the preset.
+    name: String,
+    /// When the first run began, in Unix milliseconds. The genesis block follows from it and the preset.
+    pub start_ms: u64,
+    /// The value of `--port`.
+    pub first_port: Option<u16>,
+    /// `None` until the nodes have started for the first time.
+    pub network: Option<SavedNetwork>,
+    /// As TOML, with all changes from the command line.
+    preset: String,
+}
+
+impl Description {
+    /// That of a cluster whose nodes have yet to start. `preset` is TOML.
+    pub(crate) fn new(name: String, preset: String, start_ms: u64) -> Self {
+        Self { format: FORMAT, name, start_ms, first_port: None, network: None, preset }
+    }
+
+    /// Reads the description in a directory; `None` if it has none.
+    pub(crate) fn read(directory: &Path) -> Result<Option<Self>, CliError> {
+        let text = match read_text(&directory.join(DESCRIPTION_FILE), MAX_FILE) {
+            Ok(text) => text,
+            Err(error) if matches!(error.kind(), ErrorKind::NotFound | ErrorKind::NotADirectory) => return Ok(None),
+            Err(error) => return Err(unusable(directory, error)),
+        };
+
+        let value: Value = serde_json::from_str(&text).map_err(|error| unusable(directory, error))?;
+        if let Some(format) = value["format"].as_u64().filter(|format| *format != FORMAT) {
+            return Err(unusable(directory, format!("it has format {format}, and this version reads {FORMAT}. Use a newer one")));
+        }
+        Self::deserialize(value).map(Some).map_err(|error| unusable(directory, error))
+    }
+
+    /// The stored preset, with the changes of `--set`.
+    pub(crate) fn preset(&self, directory: &Path, changes: &[String]) -> Result<Preset, CliError> {
+        // The network file is found next to this path.
+        let path = directory.join(DESCRIPTION_FILE).display().to_string();
+        let preset = Preset { name: self.name.clone(), ..Preset::parse_with(&path, &self.preset, changes)? };
+        if changes.is_empty() && self.network.as_ref().is_some_and(|network| !network.fits(&preset)) {
+            return Err(unusable(directory, "its nodes and links don't fit its preset"));
+        }
+        Ok(preset)
+    }
+
+    pub(crate) fn write(&self, directory: &Path) -> Result<(), String> {
+        let path = directory.join(DESCRIPTION_FILE);
+        let text = serde_json::to_string_pretty(self).map_err(|error| error.to_string())? + "\n";
+        replace_file(&path, text.as_bytes()).map_err(|error| format!("cannot write {}: {error}", path.display()))
+    }
+}
+
+fn unusable(directory: &Path, reason: impl std::fmt::Display) -> CliError {
+    CliError::Runtime(format!("cannot use {}: {reason}", directory.join(DESCRIPTION_FILE).display()))
+}

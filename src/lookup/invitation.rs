@@ -1,0 +1,121 @@
+//! The file by which a running cluster on sockets lets nodes from other terminals join it.
+//!
+//! The genesis block of a cluster follows from its preset and its start time, which are too long for a command. So the cluster leaves
+//! them in a temporary directory, which is named after its process and locked while it runs.
+
+use crate::rpc::Fingerprint;
+use rumormill_node::store::text_file::read_text;
+use rumormill_scenario::limits::MAX_FILE;
+use rumormill_scenario::values::shell;
+use rumormill_scenario::{Preset, RunDirectory};
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeSet;
+use std::io;
+use std::path::{Path, PathBuf};
+
+/// Earlier releases look for this name. The file of a [`Description`](super::Description) has it too, with another content.
+const INVITATION_FILE: &str = "cluster.json";
+
+#[derive(Clone, Serialize, Deserialize)]
+pub(crate) struct InvitationFile {
+    /// As TOML.
+    pub(super) preset: String,
+    pub(super) start_ms: u64,
+    /// Where the first node listens, on loopback.
+    pub(super) port: u16,
+    /// Where all nodes listen.
+    #[serde(default)]
+    ports: BTreeSet<u16>,
+    /// The value of `--cluster` that joins it, quoted for a shell: its data directory, or else its process.
+    #[serde(default)]
+    argument: String,
+    /// That of its data directory. Earlier releases don't write it.
+    #[serde(default)]
+    fingerprint: Option<Fingerprint>,
+}
+
+impl InvitationFile {
+    /// That of this process, before any of its nodes listens. `directory` is absolute.
+    pub(crate) fn new(preset: &Preset, start_ms: u64, directory: Option<&Path>) -> Self {
+        let argument = match directory {
+            Some(path) => shell::quote(&path.to_string_lossy()).into_owned(),
+            None => std::process::id().to_string(),
+        };
+        let fingerprint = directory.and_then(Fingerprint::of);
+        Self { preset: preset.to_toml(), start_ms, port: 0, ports: BTreeSet::new(), argument, fingerprint }
+    }
+
+    /// Adds the port of a node, and writes the file if that port is new.
+    pub(crate) fn add_port(&mut self, port: u16, run_directory: &Path) -> io::Result<()> {
+        if self.ports.is_empty() {
+            self.port = port;
+        }
+        if self.ports.insert(port) {
+            crate::output::file::write(&run_directory.join(INVITATION_FILE), serde_json::json!(self).to_string())?;
+        }
+        Ok(())
+    }
+
+    /// The command that joins the cluster.
+    pub(crate) fn command(&self) -> String {
+        format!("rumormill node --cluster {}", self.argument)
+    }
+
+    /// The data directory of the cluster, if it has one.
+    pub(super) fn directory(&self) -> Option<PathBuf> {
+        let path = PathBuf::from(shell_words::split(&self.argument).ok()?.pop()?);
+        path.is_absolute().then_some(path)
+    }
+
+    /// Whether this can be the cluster of a data directory.
+    pub(super) fn may_be_in(&self, directory: &Path) -> bool {
+        let Some(own) = self.directory() else { return false };
+        // If an earlier release's directory is gone, it may have been renamed to this one.
+        let fingerprint = self.fingerprint.clone().or_else(|| Fingerprint::of(&own));
+        fingerprint.is_none() || fingerprint == Fingerprint::of(directory)
+    }
+
+    pub(super) fn of_process(process: u32) -> Vec<Self> {
+        let created: Vec<PathBuf> = RunDirectory::of_process(&std::env::temp_dir(), process).collect();
+        Self::running(&|directory| created.iter().any(|created| created == directory))
+    }
+
+    pub(super) fn with_port(port: u16) -> Vec<Self> {
+        let mut invitations = Self::running(&|_| true);
+        invitations.retain(|invitation| invitation.ports.contains(&port));
+        invitations
+    }
+
+    /// Reads those in the wanted directories, without those that killed clusters have left.
+    fn running(is_wanted: &dyn Fn(&Path) -> bool) -> Vec<Self> {
+        let temporary = std::env::temp_dir();
+        let directories = RunDirectory::in_use(&temporary).filter(|directory| is_wanted(directory));
+        directories.filter_map(|directory| Self::read(&directory)).collect()
+    }
+
+    fn read(run_directory: &Path) -> Option<Self> {
+        serde_json::from_slice(read_text(&run_directory.join(INVITATION_FILE), MAX_FILE).ok()?.as_bytes()).ok()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use serde_json::json;
+
+    fn of_earlier_release(argument: &str) -> InvitationFile {
+        let file = json!({ "preset": "", "start_ms": 1, "port": 8080, "ports": [8080], "argument": shell::quote(argument) });
+        serde_json::from_slice(file.to_string().as_bytes()).unwrap()
+    }
+
+    #[test]
+    fn invitation_of_an_earlier_release_tells_its_directory_from_a_copy() {
+        let original = tempfile::Builder::new().prefix("ann's lab").tempdir().unwrap();
+        let copy = tempfile::tempdir().unwrap();
+        let invitation = of_earlier_release(original.path().to_str().unwrap());
+
+        assert!(invitation.may_be_in(original.path()));
+        assert!(!invitation.may_be_in(copy.path()));
+        assert!(!of_earlier_release("41873").may_be_in(original.path()));
+    }
+}

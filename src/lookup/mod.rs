@@ -1,0 +1,181 @@
+//! Finds this user's nodes and clusters on this machine, running or stopped, for every command.
+//!
+//! A [`Query`] is what the user gave, and [`find`] answers it from the files that processes leave. Other releases read and write the
+//! same files, so their names and formats stay:
+//!
+//! | What | Where | Tells | Lasts |
+//! |---|---|---|---|
+//! | [`AddressFile`] | The data directory, and `rumormill/runs` | Where an RPC server listens | While the server runs |
+//! | [`roster`] | `rumormill/nodes` | Which node last ran in a directory, whose [`journal`] says how it ended | A day longer |
+//! | [`InvitationFile`] | The temporary directory | The chain and the ports of a cluster on sockets | While the cluster runs |
+//! | [`Description`] | A cluster's data directory | The same, and its nodes and links | For good |
+//!
+//! Files outlive a killed process and can be copied, so an address in them is only a claim. `connect` reaches a server and has `owner`
+//! check that claim, and `join` checks the port of a cluster.
+
+#[cfg(feature = "rpc")]
+mod connect;
+pub(crate) mod description;
+mod invitation;
+mod join;
+pub(crate) mod journal;
+#[cfg(feature = "rpc")]
+mod members;
+#[cfg(feature = "rpc")]
+mod owner;
+mod query;
+pub(crate) mod roster;
+
+#[cfg(feature = "rpc")]
+pub(crate) use connect::check_name;
+pub(crate) use description::Description;
+pub(crate) use invitation::InvitationFile;
+pub(crate) use join::{JoinPoint, join_point};
+pub(crate) use query::Query;
+
+use crate::rpc::{AddressFile, Endpoint, Fingerprint};
+use roster::Stopped;
+use rumormill_node::proto::Time;
+use rumormill_node::store::DiskStore;
+use std::path::{Path, PathBuf};
+
+/// One of the user's nodes or clusters, as far as files describe it.
+#[derive(Default)]
+pub(crate) struct Local {
+    /// Its data directory.
+    pub directory: Option<PathBuf>,
+    /// Where its RPC server is said to be.
+    pub server: Option<AddressFile>,
+    /// Its server is on the list of those that run.
+    pub is_listed: bool,
+    /// What the roster has about a single node.
+    pub entry: Option<roster::Entry>,
+    /// Only for the queries that ask for clusters on sockets.
+    pub invitation: Option<InvitationFile>,
+}
+
+/// What a query has found: first those whose servers run, and then the others by port.
+pub(crate) struct Found(Vec<Local>);
+
+/// Finds the nodes and clusters that a query names. It reads files, and connects to nothing.
+pub(crate) fn find(query: &Query) -> Found {
+    Found(match query {
+        Query::Any | Query::Address(_) => known(query),
+        Query::Name(name) => {
+            let called = known(query);
+            let path = Path::new(name);
+            if called.is_empty() && path.is_dir() { vec![in_directory(path)] } else { called }
+        }
+        Query::Directory(path) => vec![in_directory(path)],
+        Query::ClusterProcess(process) => invited(InvitationFile::of_process(*process)),
+        Query::ClusterPort(port) => invited(InvitationFile::with_port(*port)),
+    })
+}
+
+/// Those on the list of running servers or on the roster. A data directory that is on both is one node.
+fn known(query: &Query) -> Vec<Local> {
+    let mut all = Vec::new();
+    for server in AddressFile::listed() {
+        all.push(Local {
+            directory: server.endpoint.directory.clone(),
+            server: Some(server),
+            is_listed: true,
+            ..Local::default()
+        });
+    }
+
+    for entry in roster::entries() {
+        match all.iter_mut().find(|local| local.directory.as_ref() == Some(&entry.directory)) {
+            Some(running) => running.entry = Some(entry),
+            None => all.push(Local { directory: Some(entry.directory.clone()), entry: Some(entry), ..Local::default() }),
+        }
+    }
+
+    all.retain(|local| query.matches(local));
+    all
+}
+
+/// The server comes from the directory itself: it may be another user's, and the lists know only its path, which may have been reused.
+fn in_directory(path: &Path) -> Local {
+    let listed = known(&Query::Any).into_iter().find(|local| local.is_in(path));
+    Local { directory: Some(path.to_owned()), server: AddressFile::read(path), ..listed.unwrap_or_default() }
+}
+
+fn invited(invitations: Vec<InvitationFile>) -> Vec<Local> {
+    let to_local = |invitation: InvitationFile| Local {
+        directory: invitation.directory(),
+        invitation: Some(invitation),
+        ..Local::default()
+    };
+    invitations.into_iter().map(to_local).collect()
+}
+
+/// The files of the user's running servers at this address. There are several only if containers or machines share the list.
+fn servers_at(address: &str) -> Vec<AddressFile> {
+    let mut servers = find(&Query::Any).servers();
+    servers.retain(|server| server.endpoint.address == address);
+    servers
+}
+
+/// Whether a server is one of this user's on this machine. A port on loopback can also be a tunnel.
+pub(crate) fn is_own(server: &Endpoint) -> bool {
+    !servers_at(&server.address).is_empty()
+}
+
+/// Leaves out the servers that clusters have by default, unless there are no others.
+pub(crate) fn prefer_requested<T>(servers: &mut Vec<T>, endpoint: impl Fn(&T) -> &Endpoint) {
+    if servers.iter().any(|server| !endpoint(server).is_unrequested) {
+        servers.retain(|server| !endpoint(server).is_unrequested);
+    }
+}
+
+impl Local {
+    fn is_in(&self, directory: &Path) -> bool {
+        let own = self.directory.as_deref().and_then(Fingerprint::of);
+        own.is_some() && own == Fingerprint::of(directory)
+    }
+
+    /// How a single node has ended. `None` while its process exists, and if its journal is gone.
+    pub(crate) fn stopped(&self) -> Option<Stopped> {
+        // The journal alone won't do, because an earlier release doesn't lock it.
+        if self.is_listed {
+            return None;
+        }
+        self.entry.as_ref()?.stopped()
+    }
+}
+
+impl Found {
+    pub(crate) fn servers(self) -> Vec<AddressFile> {
+        self.0.into_iter().filter_map(|local| local.server).collect()
+    }
+
+    pub(crate) fn invitations(self) -> Vec<InvitationFile> {
+        self.0.into_iter().filter_map(|local| local.invitation).collect()
+    }
+
+    /// The first node that is on the roster.
+    pub(crate) fn on_roster(self) -> Option<Local> {
+        self.0.into_iter().find(|local| local.entry.is_some())
+    }
+
+    /// The first node whose process has ended.
+    pub(crate) fn stopped(&self) -> Option<Stopped> {
+        self.0.iter().find_map(Local::stopped)
+    }
+
+    /// The nodes that have crashed or failed within the last day, and whose ports no other node has taken since.
+    pub(crate) fn crashed(&self, now: Time) -> Vec<Stopped> {
+        let servers = self.0.iter().filter_map(|local| local.server.as_ref());
+        let taken: Vec<String> = servers.map(|server| server.endpoint.name()).collect();
+
+        let mut crashed: Vec<Stopped> = self.0.iter().filter_map(Local::stopped).collect();
+        crashed.retain(|node| !node.is_clean && !node.has_expired(now) && !taken.contains(&node.entry.source()));
+        crashed
+    }
+
+    /// The first data directory that has a node's chain.
+    pub(crate) fn chain_directory(self) -> Option<PathBuf> {
+        self.0.into_iter().filter_map(|local| local.directory).find(|directory| DiskStore::exists(directory))
+    }
+}

@@ -1,0 +1,149 @@
+//! Checks that the server that answers is the one that was asked for.
+//!
+//! An address file counts only if it lies in a directory of the server at that address. Nothing in the directory can prove that: a
+//! copy has the same keys and the same token, and different nodes can share a token. The first of these that knows decides:
+//!
+//! 1. The server, which greets each client with the [`Fingerprint`]s of its directories. Earlier releases don't, and fingerprints
+//!    from another machine can't be compared.
+//! 2. The user's list of running servers, which has the address and the directory of each.
+//! 3. The lock of the directory, which nobody holds after a kill or in a copy.
+
+use super::{Query, find, servers_at};
+use crate::rpc::client::ConnectError;
+use crate::rpc::{AddressFile, Endpoint, Fingerprint};
+use rumormill_node::store::limits::LOCK_FILE;
+use std::fs::File;
+use std::io::ErrorKind;
+use std::net::{SocketAddr, UdpSocket};
+use std::path::Path;
+
+/// Checks the server that has answered at the address in a file, with these directories in its greeting.
+pub(super) fn check(file: &AddressFile, directories: Option<&[Fingerprint]>) -> Result<(), ConnectError> {
+    let address = &file.endpoint.address;
+    let is_owner = by_greeting(file, directories).or_else(|| by_list(file, &servers_at(address)));
+    if is_owner.unwrap_or_else(|| is_locked(&file.folder)) {
+        return Ok(());
+    }
+
+    let (own, others): (Vec<_>, Vec<_>) = servers_at(address).into_iter().partition(|listed| listed.folder == file.folder);
+    let owner = others.first().map_or_else(|| "another process".to_owned(), |other| describe(&other.endpoint));
+    Err(ConnectError::Misdirected(if own.is_empty() {
+        format!("its file rpc-address was copied, or is left from a killed run, and {address} belongs to {owner}")
+    } else {
+        format!("it runs in another container or on another machine, and here {address} belongs to {owner}")
+    }))
+}
+
+/// Checks that an address at which the server of the node on `port` is only presumed isn't that of another one of the user's.
+pub(super) fn check_guess(address: &str, port: u16) -> Result<(), ConnectError> {
+    let query = Query::node(address);
+    let Query::Address(guessed) = query else { return Ok(()) };
+    match find(&query).servers().iter().find(|server| guessed.is(&server.endpoint.address)) {
+        Some(other) => Err(ConnectError::Misdirected(format!(
+            "none of your nodes has port {port}, and the RPC server on {address} belongs to {}",
+            describe(&other.endpoint)
+        ))),
+        None => Ok(()),
+    }
+}
+
+fn by_greeting(file: &AddressFile, directories: Option<&[Fingerprint]>) -> Option<bool> {
+    let is_named = directories?.contains(file.fingerprint.as_ref()?);
+    (is_named || is_on_this_machine(&file.endpoint.address)).then_some(is_named)
+}
+
+/// `listed` are the user's running servers at the address in the file.
+fn by_list(file: &AddressFile, listed: &[AddressFile]) -> Option<bool> {
+    let mut verdict = None;
+    for server in listed {
+        let directory = server.endpoint.directory.as_ref().unwrap_or(&server.folder);
+        let fingerprint = Fingerprint::of(directory);
+        if file.fingerprint.is_some() && [&fingerprint, &server.fingerprint].contains(&&file.fingerprint) {
+            return Some(true);
+        }
+        // A directory that is gone may have been renamed to this one.
+        if fingerprint.is_some() {
+            verdict = Some(false);
+        }
+    }
+    verdict
+}
+
+/// Whether a process may be using a data directory. This comes last, because a node can't start during the moment of the test.
+fn is_locked(directory: &Path) -> bool {
+    match File::open(directory.join(LOCK_FILE)) {
+        Ok(lock) => lock.try_lock_shared().is_err(),
+        Err(error) => error.kind() != ErrorKind::NotFound,
+    }
+}
+
+fn is_on_this_machine(address: &str) -> bool {
+    let Ok(mut address) = address.parse::<SocketAddr>() else { return false };
+    address.set_port(0);
+    // Only an address of this machine can be bound.
+    address.ip().is_loopback() || UdpSocket::bind(address).is_ok()
+}
+
+/// `the cluster in /home/ann/lab`
+fn describe(server: &Endpoint) -> String {
+    match (&server.node, &server.directory) {
+        (Some(_), Some(directory)) => format!("the node in {}", directory.display()),
+        (Some(node), None) => format!("the node on {node}"),
+        (None, Some(directory)) => format!("the cluster in {}", directory.display()),
+        (None, None) => "another cluster".to_owned(),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use rumormill_node::store::DataDirectory;
+    use std::fs;
+
+    /// No server listens there, so no list has it.
+    const ADDRESS: &str = "127.0.0.1:0";
+
+    /// The files in a data directory, as all releases write them.
+    fn data_directory(path: &Path) -> AddressFile {
+        fs::create_dir(path).unwrap();
+        fs::write(path.join("rpc-address"), format!("{ADDRESS}\n")).unwrap();
+        AddressFile::read(path).unwrap()
+    }
+
+    /// The same on the list, for the server of a data directory.
+    fn listed(path: &Path, of: &AddressFile) -> AddressFile {
+        data_directory(path);
+        fs::write(path.join("node"), format!("127.0.0.1:8080\n{}\n", of.folder.display())).unwrap();
+        AddressFile::read(path).unwrap()
+    }
+
+    #[test]
+    fn list_tells_whose_server_of_an_earlier_release_it_is() {
+        let home = tempfile::tempdir().unwrap();
+        let original = data_directory(&home.path().join("original"));
+        let copy = data_directory(&home.path().join("copy"));
+        let list = [listed(&home.path().join("1-9080-0"), &original)];
+
+        assert_eq!(by_list(&original, &list), Some(true));
+        assert_eq!(by_list(&list[0], &list), Some(true));
+        assert_eq!(by_list(&copy, &list), Some(false));
+        assert_eq!(by_list(&copy, &[]), None);
+
+        let renamed = home.path().join("renamed");
+        fs::rename(&original.folder, &renamed).unwrap();
+        assert_eq!(by_list(&AddressFile::read(&renamed).unwrap(), &list), None);
+    }
+
+    #[test]
+    fn unlisted_server_of_an_earlier_release_counts_only_for_a_directory_in_use() {
+        let home = tempfile::tempdir().unwrap();
+        let running = data_directory(&home.path().join("running"));
+        let _lock = DataDirectory::open(&running.folder).unwrap();
+        assert_eq!(check(&running, None), Ok(()));
+        assert!(check(&running, Some(&[])).is_err(), "a server that knows goes first");
+
+        let killed = data_directory(&home.path().join("killed"));
+        fs::write(killed.folder.join(LOCK_FILE), "1\n").unwrap();
+        assert!(check(&killed, None).is_err());
+    }
+}

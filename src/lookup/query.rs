@@ -1,0 +1,147 @@
+//! What a user gives to name a node or a cluster, and whom that fits.
+
+use super::Local;
+use crate::rpc::{AddressFile, NodeIdentity};
+use std::path::Path;
+
+/// Digits from which on the start of an id names a node.
+const MIN_DIGITS: usize = 4;
+const LOOPBACK: &str = "127.0.0.1";
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Query<'a> {
+    /// The user has named nothing.
+    Any,
+    /// That of a single node, or that of an RPC server.
+    Address(Address<'a>),
+    /// The name or the id of a single node, or else a directory without an address file.
+    Name(&'a str),
+    Directory(&'a Path),
+    /// The cluster on sockets that this process runs.
+    ClusterProcess(u32),
+    /// The running clusters on sockets in which a node has listened on this port.
+    ClusterPort(u16),
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Address<'a> {
+    /// `None`: any address of this machine.
+    host: Option<&'a str>,
+    pub port: u16,
+}
+
+impl<'a> Query<'a> {
+    /// Reads a NODE argument. A text that can be several things is an address first, then a directory with an address file, and then
+    /// a name.
+    pub(crate) fn node(text: &'a str) -> Self {
+        if let Some(address) = Address::parse(text) {
+            Self::Address(address)
+        } else if AddressFile::read(Path::new(text)).is_some() {
+            Self::Directory(Path::new(text))
+        } else {
+            Self::Name(text)
+        }
+    }
+
+    pub(crate) fn port(port: u16) -> Self {
+        Self::Address(Address { host: None, port })
+    }
+
+    /// Whether it names one of those on the lists. A running server knows better than the roster, which may describe an earlier run.
+    pub(super) fn matches(&self, local: &Local) -> bool {
+        match (self, &local.server, &local.entry) {
+            (Self::Any, ..) => true,
+            (Self::Address(address), Some(AddressFile { endpoint, .. }), _) => {
+                address.is(&endpoint.address) || endpoint.node.as_deref().is_some_and(|node| address.is(node))
+            }
+            (Self::Address(address), None, Some(entry)) => address.is(&entry.address.to_string()),
+            (Self::Name(name), Some(AddressFile { endpoint, identity, .. }), _) => {
+                identity.as_ref().is_some_and(|identity| is_called(identity, name, &endpoint.name()))
+            }
+            (Self::Name(name), None, Some(entry)) => is_called(&entry.identity(), name, &entry.source()),
+            _ => false,
+        }
+    }
+}
+
+impl<'a> Address<'a> {
+    fn parse(text: &'a str) -> Option<Self> {
+        // The dashboard calls a node on this machine `:8081`.
+        let (host, port) = text.rsplit_once(':').unwrap_or(("", text));
+        Some(Self { host: (!host.is_empty()).then_some(host), port: port.parse().ok()? })
+    }
+
+    /// Whether it means an address that a file has.
+    pub(super) fn is(&self, written: &str) -> bool {
+        let Some(written) = Address::parse(written) else { return false };
+        let is_same_host = match self.host {
+            None => true,
+            Some("localhost") => written.host == Some(LOOPBACK),
+            host => written.host == host,
+        };
+        is_same_host && written.port == self.port
+    }
+
+    /// Another port of the same host, as HOST:PORT.
+    pub(super) fn with_port(&self, port: u16) -> String {
+        format!("{}:{port}", self.host.unwrap_or(LOOPBACK))
+    }
+}
+
+/// Whether a text is a node's name, the start of its id, or its name with a suffix that tells it from a namesake: `alice#8081`
+fn is_called(node: &NodeIdentity, text: &str, port: &str) -> bool {
+    let name = node.name.as_deref();
+    match text.split_once('#') {
+        Some((first, suffix)) => name == Some(first) && (suffix == port || has_id(node, suffix)),
+        // Digits that can be a port are one.
+        None => name == Some(text) || text.parse::<u16>().is_err() && has_id(node, text),
+    }
+}
+
+/// Short ids are printed with and without their leading zeros.
+fn has_id(node: &NodeIdentity, start: &str) -> bool {
+    start.len() >= MIN_DIGITS && (node.id.starts_with(start) || node.id.trim_start_matches('0').starts_with(start))
+}
+
+/// The port of an address on loopback, in any way that it is written. Other texts stay as they are.
+pub(super) fn local_name(address: &str) -> &str {
+    ["127.0.0.1:", "localhost:", ":"].into_iter().find_map(|host| address.strip_prefix(host)).unwrap_or(address)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn node_is_called_by_all_that_is_printed_for_it() {
+        let alice = NodeIdentity { name: Some("alice".to_owned()), id: format!("08081abc{}", "f".repeat(56)) };
+        for text in ["alice", "08081abc", "8081abcf", "alice#0808", "alice#9000", &alice.id] {
+            assert!(is_called(&alice, text, "9000"), "{text}");
+        }
+        for text in ["ali", "8081", "080", "bob#9000", "alice#9001", ""] {
+            assert!(!is_called(&alice, text, "9000"), "{text}");
+        }
+    }
+
+    #[test]
+    fn port_alone_means_any_address_of_this_machine() {
+        let means = |text, written| Address::parse(text).unwrap().is(written);
+        for text in ["8081", ":8081", "localhost:8081", "127.0.0.1:8081"] {
+            assert!(means(text, "127.0.0.1:8081") && !means(text, "127.0.0.1:8082"), "{text}");
+        }
+        assert!(means("8081", "10.0.0.5:8081") && means(":8081", "[::1]:8081") && means("[::1]:8081", "[::1]:8081"));
+        assert!(!means("localhost:8081", "10.0.0.5:8081") && !means("10.0.0.6:8081", "10.0.0.5:8081"));
+    }
+
+    #[test]
+    fn directory_goes_before_a_name_only_with_an_address_file() {
+        let directory = tempfile::tempdir().unwrap();
+        let text = directory.path().to_str().unwrap();
+        assert_eq!(Query::node(text), Query::Name(text));
+
+        std::fs::write(directory.path().join("rpc-address"), "127.0.0.1:9080\n").unwrap();
+        assert_eq!(Query::node(text), Query::Directory(directory.path()));
+        assert_eq!(Query::node("8081"), Query::port(8081));
+        assert_eq!(Query::node("70000"), Query::Name("70000"));
+    }
+}

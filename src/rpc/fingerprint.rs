@@ -1,0 +1,47 @@
+//! Tells a directory from all others on this machine, even from its copies.
+
+use rumormill_node::chain::Hash256;
+use serde::{Deserialize, Serialize};
+use sha2::{Digest, Sha256};
+use std::path::Path;
+
+/// The header in which a server greets a client with the fingerprints of the directories that have its address.
+pub(super) const DIRECTORIES_HEADER: &str = "rumormill-directories";
+const DIGITS: usize = 32;
+
+/// It is the same under every path that leads to the directory. It is a hash, because clients without the token get it too.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Fingerprint(String);
+
+impl Fingerprint {
+    /// `None` if the directory is missing or out of reach.
+    pub(crate) fn of(directory: &Path) -> Option<Self> {
+        let mut digits = Hash256(Sha256::digest(place(directory)?).into()).to_string();
+        digits.truncate(DIGITS);
+        Some(Self(digits))
+    }
+
+    /// The value of [`DIRECTORIES_HEADER`].
+    pub(super) fn join(fingerprints: &[Self]) -> String {
+        let texts: Vec<&str> = fingerprints.iter().map(|fingerprint| fingerprint.0.as_str()).collect();
+        texts.join(" ")
+    }
+
+    pub(super) fn split(header: &str) -> Vec<Self> {
+        header.split_whitespace().map(|text| Self(text.to_owned())).collect()
+    }
+}
+
+/// The device and the inode, which also stay when the directory is renamed, or mounted in a container.
+#[cfg(unix)]
+fn place(directory: &Path) -> Option<String> {
+    use std::os::unix::fs::MetadataExt;
+    let metadata = std::fs::metadata(directory).ok()?;
+    Some(format!("{}:{}", metadata.dev(), metadata.ino()))
+}
+
+/// The real path. Windows doesn't rename a directory in which a process has open files.
+#[cfg(not(unix))]
+fn place(directory: &Path) -> Option<String> {
+    Some(std::fs::canonicalize(directory).ok()?.to_string_lossy().into_owned())
+}

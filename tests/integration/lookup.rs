@@ -1,0 +1,161 @@
+//! A command acts on the node or cluster that it names, and on no other that stale or copied files lead to.
+
+use crate::common::background::{Background, output_of, program, run_in};
+use crate::common::run;
+use rumormill::rpc::{PORT_OFFSET, TOKEN_VARIABLE, ports_of};
+use std::fs;
+use std::io::{BufRead, BufReader, Read};
+use std::net::TcpListener;
+use std::path::Path;
+use std::process::{Command, Stdio};
+
+const SHARED_TOKEN: &str = "one token for all nodes";
+
+/// The program with the shared token, and with all of its files in `home`.
+fn command(home: &Path, line: &str) -> Command {
+    let mut command = program(home);
+    command.current_dir(home).env("TMPDIR", home).env(TOKEN_VARIABLE, SHARED_TOKEN).args(line.split(' '));
+    command
+}
+
+/// Starts a node or a cluster, and waits until it answers.
+fn start(home: &Path, line: &str, directory: &str) -> Background {
+    let mut command = command(home, &format!("{line} --data-dir {directory} --headless"));
+    let process = Background(command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null()).spawn().unwrap());
+    output_of(home, &format!("status {directory} --wait"));
+    process
+}
+
+/// The error of a command that must fail with 1.
+fn error_of(home: &Path, line: &str) -> String {
+    let (code, output, errors) = run(command(home, line));
+    assert_eq!(code, Some(1), "{line}: {output}{errors}");
+    errors
+}
+
+/// The error of a node that must not join a cluster.
+fn refusal_to_join(home: &Path, cluster: &str) -> String {
+    let mut command = command(home, &format!("node 0 --cluster {cluster} --no-rpc --no-mine --json"));
+    let mut node = Background(command.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap());
+    let first_event = BufReader::new(node.0.stdout.take().unwrap()).lines().next();
+    assert!(first_event.is_none(), "the node has started");
+
+    let mut errors = String::new();
+    node.0.stderr.take().unwrap().read_to_string(&mut errors).unwrap();
+    errors
+}
+
+fn copy(from: &Path, to: &Path, files: &[&str]) {
+    fs::create_dir_all(to).unwrap();
+    for file in files {
+        fs::copy(from.join(file), to.join(file)).unwrap();
+    }
+}
+
+#[test]
+fn copy_of_a_running_cluster_does_not_lead_to_the_original() {
+    let home = tempfile::tempdir().unwrap();
+    let home = home.path();
+    let _original = start(home, "cluster hello", "original");
+    output_of(home, "status original/n2 --wait");
+    copy(&home.join("original"), &home.join("copy"), &["cluster.json", "rpc-address", "rpc-token"]);
+
+    for line in ["rpc mining_mine --node copy", "rpc mining_mine --node copy/n1", "status copy"] {
+        let error = error_of(home, line);
+        assert!(error.contains("copied") && error.contains("original"), "{line}: {error}");
+    }
+}
+
+#[test]
+fn node_does_not_join_the_original_of_a_copy() {
+    let home = tempfile::tempdir().unwrap();
+    let home = home.path();
+    let _original = start_and_save_ports(home);
+    copy(&home.join("original"), &home.join("copy"), &["cluster.json"]);
+
+    let error = refusal_to_join(home, "copy");
+    assert!(error.contains("belongs to another cluster") && error.contains("original"), "{error}");
+}
+
+/// Starts a cluster in `original`, and waits until its files have its ports.
+fn start_and_save_ports(home: &Path) -> Background {
+    let cluster = start(home, "cluster hello", "original");
+    output_of(home, "status original/n2 --wait");
+    // The runner saves them before it executes a command.
+    output_of(home, "rpc lab_fault 'fault=add=n3 to=n0' --node original");
+    cluster
+}
+
+#[test]
+fn killed_cluster_is_not_joined_by_its_process() {
+    let home = tempfile::tempdir().unwrap();
+    let home = home.path();
+    let cluster = start_and_save_ports(home);
+    let process = cluster.0.id();
+    drop(cluster);
+
+    let error = refusal_to_join(home, &process.to_string());
+    assert!(error.contains("runs no cluster on sockets"), "{error}");
+}
+
+#[test]
+fn address_that_a_killed_node_has_left_does_not_lead_to_its_successor() {
+    let home = tempfile::tempdir().unwrap();
+    let home = home.path();
+    drop(start(home, "node 0 --no-mine", "killed"));
+    let _successor = start(home, "node 0 --no-mine", "successor");
+    // As if its server had got the same port.
+    copy(&home.join("successor"), &home.join("killed"), &["rpc-address"]);
+
+    let error = error_of(home, "rpc mining_mine --node killed");
+    assert!(error.contains("killed run") && error.contains("successor"), "{error}");
+    let (_, report, _) = run_in(home, "status killed");
+    assert!(report.contains("down: crashed or was killed"), "{report}");
+
+    fs::write(home.join("killed/rpc-token"), "a token of its own").unwrap();
+    let (_, _, error) = run_in(home, "rpc mining_mine --node killed");
+    assert!(error.contains("killed run"), "the token is not to blame: {error}");
+
+    let other_user = tempfile::tempdir().unwrap();
+    let mut command = command(other_user.path(), "rpc mining_mine --node");
+    command.arg(home.join("killed"));
+    let (_, _, error) = run(command);
+    assert!(error.contains("killed run"), "the list of servers is not needed: {error}");
+}
+
+#[cfg(unix)]
+#[test]
+fn directory_is_recognized_under_another_path() {
+    let home = tempfile::tempdir().unwrap();
+    let home = home.path();
+    let _node = start(home, "node 0 --no-mine --name ann", "first");
+
+    std::os::unix::fs::symlink("first", home.join("link")).unwrap();
+    output_of(home, "rpc mining_mine --node link");
+    fs::rename(home.join("first"), home.join("second")).unwrap();
+    output_of(home, "rpc mining_mine --node second");
+    output_of(home, "rpc chain_tip --node ann");
+}
+
+/// A port, and listeners on it and on all ports where commands look for the server of a node there.
+fn reserve_ports() -> (u16, Vec<TcpListener>) {
+    for port in 12_000..16_000 {
+        let listeners = ports_of(port).chain([port]).map(|port| TcpListener::bind(("127.0.0.1", port)));
+        if let Ok(listeners) = listeners.collect() {
+            return (port, listeners);
+        }
+    }
+    panic!("no free ports");
+}
+
+#[test]
+fn port_does_not_lead_to_another_node_whose_server_is_at_the_usual_distance() {
+    let home = tempfile::tempdir().unwrap();
+    let home = home.path();
+    let (port, mut listeners) = reserve_ports();
+    drop(listeners.remove(0));
+    let _node = start(home, &format!("node 0 --no-mine --rpc-port {}", port + PORT_OFFSET), "neighbor");
+
+    let error = error_of(home, &format!("rpc mining_mine --node {port}"));
+    assert!(error.contains("neighbor"), "{error}");
+}
