@@ -88,7 +88,8 @@ struct Pair<'a> {
 
 impl Pair<'_> {
     fn separate(&self) {
-        call(self.homes[0], "net_ban", json!({ "peer": self.peer.0 }));
+        // If the ban ended by itself, neither chain could get ahead of the other, and `join` would mine forever.
+        call(self.homes[0], "net_ban", json!({ "peer": self.peer.0, "seconds": 3_600 }));
     }
 
     /// Connects the nodes, and has one of them mine until both have its chain.
