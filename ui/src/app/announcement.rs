@@ -40,17 +40,17 @@ impl App {
                     parts.push(popup.help.to_owned());
                     parts.extend(popup.warnings.iter().cloned());
                 }
-            } else if self.help.is_some() || self.ui.stage().is_some() && last.view.take().is_some() {
+            } else if self.pages.help.is_some() || self.ui.stage().is_some() && last.view.take().is_some() {
                 parts.push(plain_text(buf, last.page));
             } else if self.ui.stage().is_some() {
                 parts.push(plain_text(buf, last.messages));
             } else {
-                if last.view != Some(self.current) {
-                    parts.push(self.current.name().to_owned());
+                if last.view != Some(self.pages.current()) {
+                    parts.push(self.pages.current().name().to_owned());
                 }
                 parts.extend(last.selection.map(|row| plain_text(buf, row)));
                 parts.push(plain_text(buf, last.messages));
-                last.view = Some(self.current);
+                last.view = Some(self.pages.current());
             }
             last.is_asking = self.popup.is_some();
         }

@@ -2,7 +2,7 @@
 
 use super::App;
 use crate::input::command_line;
-use crate::input::fault_keys::Outcome;
+use crate::input::outcome::Outcome;
 use crate::keys::{Action, InputMode};
 use rumormill_scenario::state::model::UserCommand;
 
@@ -15,35 +15,36 @@ impl App {
     /// Cancels a pop-up or a text input, and performs one of the [`actions`](Self::actions). Does nothing for another name.
     pub fn trigger(&mut self, name: &str) -> Option<UserCommand> {
         let action = self.applicable().find(|action| action.name() == name)?;
-        self.close_input();
-        self.popup = None;
-        self.problems = None;
+        self.uncover_page();
         let command = self.act(action);
         self.finish(command)
     }
 
     /// Cancels a pop-up or a text input, and runs a text as the command line does.
     pub fn run_command(&mut self, text: &str) -> Option<UserCommand> {
-        self.close_input();
-        (self.popup, self.problems, self.message) = (None, None, None);
+        self.uncover_page();
+        self.notices.message = None;
         let outcome = command_line::run(text, &mut self.ui);
         let command = self.apply(outcome.unwrap_or_else(Outcome::Rejected));
         self.finish(command)
     }
 
+    fn uncover_page(&mut self) {
+        self.typing.close(&mut self.ui);
+        self.popup = None;
+        self.problems = None;
+    }
+
     fn applicable(&self) -> impl Iterator<Item = Action> {
-        let (snapshot, is_view) = (&*self.ui.snapshot, self.help.is_none());
+        let snapshot = &*self.ui.snapshot;
+        let mode = self.pages.mode(&self.ui);
         let is_on_stage = self.ui.stage().is_some();
-        let mode = match self.current {
-            _ if !is_view => InputMode::Help,
-            _ if is_on_stage => InputMode::Stage,
-            view => InputMode::View(view),
-        };
+
         // The buttons of a story are beside its note, whatever the dashboard shows.
         let has_story = mode != InputMode::Stage && (snapshot.stage.is_some() || snapshot.slide > 0);
         let story = has_story.then_some([Action::PreviousStep, Action::NextStep, Action::Autoplay]);
         self.keys.enabled(mode, snapshot).chain(story.into_iter().flatten()).filter(move |action| match *action {
-            Action::Show(view) => view.applies_to(snapshot) && (is_on_stage || !(is_view && view == self.current)),
+            Action::Show(view) => view.applies_to(snapshot) && mode != InputMode::View(view),
             Action::Stage | Action::Topology | Action::NextView => !is_on_stage,
             Action::Undo => !snapshot.faults.is_empty(),
             _ => true,

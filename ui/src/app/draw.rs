@@ -1,15 +1,22 @@
 //! Puts the screen together: the header, a page, the line for problems, the keys, and what floats above them.
+//!
+//! A tiny screen has only the first line and the page, and a last line while the user has to enter something.
 
-use super::{ABOUT_SNAPSHOTS, App};
+use super::App;
+use super::handlers::pages::Pages;
+use super::handlers::typing::Typing;
+use super::notices::{Description, Notices};
 use crate::canvas::layout::{self, Size};
+use crate::input::popup::PopUp;
 use crate::keys::InputMode;
+use crate::panels::problems::Problems;
 use crate::panels::stage::head::Pacing;
 use crate::panels::{footer, header, popup, position, stage, story};
 use crate::state::{DrawnFrame, RenderContext};
 use crate::style::glossary;
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
-use std::sync::Arc;
+use rumormill_scenario::preset::Stage;
 
 impl App {
     pub fn draw(&mut self, area: Rect, buf: &mut Buffer) {
@@ -18,105 +25,182 @@ impl App {
         if area.is_empty() {
             return;
         }
-        self.keep_focus_visible();
-        let snapshot = Arc::clone(&self.ui.snapshot);
-        let (mode, shows_description) = (self.input_mode(), self.shows_description());
-        let pacing = Pacing {
-            is_waiting: self.waits_on_slide(),
-            is_autoplaying: self.is_autoplaying(),
-            is_frozen: self.frozen,
-            age: self.moments.age(),
+        self.pages.keep_focus_visible(&mut self.ui);
+
+        let is_tiny = Size::of(area) == Size::Tiny;
+        let mut screen = Screen {
+            is_tiny,
+            draws_notes: self.draws_notes,
+            stage: if is_tiny { None } else { self.ui.stage() },
+            mode: self.input_mode(),
+            pacing: self.playback.pacing(&self.ui.snapshot),
+            pages: &mut self.pages,
+            problems: self.problems.as_mut(),
+            popup: self.popup.as_ref(),
+            typing: &self.typing,
+            notices: &self.notices,
         };
         let mut ctx = RenderContext {
             ui: &self.ui,
-            snapshot: &snapshot,
+            snapshot: &self.ui.snapshot,
             theme: &self.theme,
             keys: &self.keys,
             glyphs: &self.glyphs,
             hits: &mut self.hits,
             transcript: &mut self.announced.transcript,
             active: true,
-            page_rows: self.page_rows,
+            page_rows: screen.pages.rows,
             selection: None,
             last_frame: DrawnFrame::default(),
             buf,
         };
-        let ctx = &mut ctx;
-        if snapshot.nodes.is_empty() {
-            footer::starting(ctx, area);
-            if let Some(help) = &mut self.help {
-                help.draw(ctx, layout::top(area, 1).1, self.current);
-            }
-            return;
+        if ctx.snapshot.nodes.is_empty() {
+            return screen.draw_starting(&mut ctx, area);
         }
-        let size = Size::of(area);
+
+        let areas = screen.draw(&mut ctx, area);
+        self.pages.rows = ctx.page_rows;
+        self.announced.selection = ctx.selection;
+        self.announced.page = areas.page;
+        self.announced.messages = areas.messages;
+    }
+}
+
+/// What one frame shows.
+struct Screen<'a> {
+    is_tiny: bool,
+    draws_notes: bool,
+    /// The stage, if it is drawn in place of the views.
+    stage: Option<&'a Stage>,
+    mode: InputMode,
+    pacing: Pacing,
+    pages: &'a mut Pages,
+    problems: Option<&'a mut Problems>,
+    popup: Option<&'a PopUp>,
+    typing: &'a Typing,
+    notices: &'a Notices,
+}
+
+/// The parts below the header, from the top down.
+struct Areas {
+    page: Rect,
+    messages: Rect,
+    keys: Rect,
+}
+
+impl Screen<'_> {
+    /// Before the run has any node.
+    fn draw_starting(&mut self, ctx: &mut RenderContext<'_>, area: Rect) {
+        footer::starting(ctx, area);
+        let current = self.pages.current();
+        if let Some(help) = &mut self.pages.help {
+            help.draw(ctx, layout::top(area, 1).1, current);
+        }
+    }
+
+    fn draw(&mut self, ctx: &mut RenderContext<'_>, area: Rect) -> Areas {
+        let body = self.draw_header(ctx, area);
+        let mut areas = self.divide(body);
+        areas.page = self.draw_note(ctx, areas.page);
+
+        self.draw_page(ctx, areas.page);
+        if let Some(problems) = &mut self.problems {
+            ctx.selection = None;
+            problems.draw(ctx, areas.page);
+        }
+
+        self.draw_messages(ctx, areas.messages);
+        if self.typing.is_active() {
+            self.typing.draw(ctx, areas.keys, areas.page, self.mode);
+        } else if self.has_footer() {
+            footer::keys(ctx, areas.keys, self.mode, self.popup);
+        }
+        if let Some(popup) = self.popup {
+            popup::draw(ctx, if self.is_tiny { areas.keys } else { areas.page }, popup);
+        }
+        areas
+    }
+
+    const fn has_footer(&self) -> bool {
+        !self.is_tiny || self.typing.is_active() || self.popup.is_some()
+    }
+
+    fn divide(&self, body: Rect) -> Areas {
+        let (rest, keys) = layout::bottom(body, u16::from(self.has_footer()));
+        let (page, messages) = layout::bottom(rest, u16::from(!self.is_tiny));
+        Areas { page, messages, keys }
+    }
+
+    /// Returns the area below it.
+    fn draw_header(&self, ctx: &mut RenderContext<'_>, area: Rect) -> Rect {
         let (status, mut rest) = layout::top(area, 1);
-        let (on_stage, is_past) = (self.ui.stage().filter(|_| size != Size::Tiny), self.moments.age().is_some());
-        match on_stage {
-            Some(shown) => stage::head::title(ctx, status, shown, pacing),
-            None => header::draw(ctx, status, self.frozen, self.moments.age()),
+        match self.stage {
+            Some(shown) => stage::head::title(ctx, status, shown, self.pacing),
+            None => header::draw(ctx, status, self.pacing.is_frozen, self.pacing.age),
         }
-        if size != Size::Tiny && on_stage.is_none() {
+        if self.is_tiny {
+            return rest;
+        }
+
+        if self.stage.is_none() {
             let (tabs, below) = layout::top(rest, 1);
-            header::tabs(ctx, tabs, self.current);
+            header::tabs(ctx, tabs, self.pages.current());
             rest = header::networks(ctx, below);
             rest = story::headline(ctx, rest);
         }
-        // A page has its own slider beside its own notes.
-        if let Some(recording) =
-            snapshot.recording.as_ref().filter(|_| size != Size::Tiny && (self.draws_notes || on_stage.is_none()))
-        {
+
+        // A browser page has its own slider beside its own notes.
+        let has_slider = self.draws_notes || self.stage.is_none();
+        if has_slider && let Some(recording) = &ctx.snapshot.recording {
             let (line, below) = layout::top(rest, 1);
             position::draw(ctx, line, recording);
             rest = below;
         }
-        let has_footer = size != Size::Tiny || self.input.is_some() || self.popup.is_some();
-        let (rest, keys) = layout::bottom(rest, u16::from(has_footer));
-        let (page, messages) = layout::bottom(rest, u16::from(size != Size::Tiny));
-        let has_note = self.draws_notes && size != Size::Tiny;
-        let page = match on_stage {
-            _ if !has_note => page,
-            Some(shown) => stage::head::note(ctx, page, shown, pacing),
-            None => story::note(ctx, page, self.current, is_past),
-        };
-        match &mut self.help {
-            Some(help) => help.draw(ctx, page, self.current),
-            None => {
-                match on_stage {
-                    Some(shown) => stage::draw(ctx, page, shown),
-                    None => self.views[self.ui.page(self.current)].draw(ctx, page),
-                }
-                if shows_description && size != Size::Tiny {
-                    story::description(ctx, page, self.about > ABOUT_SNAPSHOTS);
-                }
-            }
+        rest
+    }
+
+    /// Returns what the note of the story leaves of the page.
+    fn draw_note(&self, ctx: &mut RenderContext<'_>, page: Rect) -> Rect {
+        if self.is_tiny || !self.draws_notes {
+            return page;
         }
-        if let Some(problems) = &mut self.problems {
-            ctx.selection = None;
-            problems.draw(ctx, page);
+        match self.stage {
+            Some(shown) => stage::head::note(ctx, page, shown, self.pacing),
+            None => story::note(ctx, page, self.pages.current(), self.pacing.age.is_some()),
         }
-        let notice = snapshot.notice.as_ref().filter(|_| self.notice > 0).map(|(_, text)| text.as_str());
-        let explained =
-            self.views[self.ui.page(self.current)].explained(ctx).filter(|_| self.help.is_none() && self.selected > 0);
-        let explanation = explained.and_then(|(name, word)| glossary::explain(&name, word));
+    }
+
+    fn draw_page(&mut self, ctx: &mut RenderContext<'_>, page: Rect) {
+        let current = self.pages.current();
+        if let Some(help) = &mut self.pages.help {
+            return help.draw(ctx, page, current);
+        }
+
+        match self.stage {
+            Some(shown) => stage::draw(ctx, page, shown),
+            None => self.pages.view(ctx.ui).draw(ctx, page),
+        }
+        if !self.is_tiny
+            && let Some(description) = self.notices.description(ctx.ui)
+        {
+            story::description(ctx, page, description == Description::Requested);
+        }
+    }
+
+    fn draw_messages(&mut self, ctx: &mut RenderContext<'_>, line: Rect) {
+        let explanation = self.explanation(ctx);
         // The problems of a demo are its subject, and its note explains them.
-        let view = (self.problems.is_none() && on_stage.is_none()).then_some(self.current);
-        footer::messages(ctx, messages, self.message.as_deref().or(notice), explanation.as_deref(), view);
-        match self.input {
-            Some(InputMode::Command) => footer::input(ctx, keys, ":", self.command_line.line(), mode),
-            Some(InputMode::Amount) => footer::input(ctx, keys, "new amount: ", &self.amount.line, mode),
-            Some(_) => footer::input(ctx, keys, "/", &self.filter, mode),
-            None if has_footer => footer::keys(ctx, keys, mode, self.popup.as_ref()),
-            None => {}
+        let shows_problem = self.problems.is_none() && self.stage.is_none();
+        let view = shows_problem.then_some(self.pages.current());
+        footer::messages(ctx, line, self.notices.line(ctx.snapshot), explanation.as_deref(), view);
+    }
+
+    /// What the word in a newly selected row means.
+    fn explanation(&mut self, ctx: &RenderContext<'_>) -> Option<String> {
+        if self.pages.help.is_some() || !self.notices.explains_selection() {
+            return None;
         }
-        if self.input == Some(InputMode::Command) {
-            self.command_line.draw(ctx, page);
-        }
-        if let Some(popup) = &self.popup {
-            popup::draw(ctx, if size == Size::Tiny { keys } else { page }, popup);
-        }
-        self.page_rows = ctx.page_rows;
-        self.announced.selection = ctx.selection;
-        (self.announced.page, self.announced.messages) = (page, messages);
+        let (name, word) = self.pages.view(ctx.ui).explained(ctx)?;
+        glossary::explain(&name, word)
     }
 }

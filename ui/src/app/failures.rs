@@ -1,32 +1,56 @@
-//! Stops the dashboard at a failure of its run.
+//! Decides whether the dashboard stops at a failure of its run, and where it shows it.
 
-use super::App;
-use crate::keys::Action;
+use crate::keys::{Action, KeyMap};
+use crate::state::UiState;
+use crate::style::glyphs::GlyphSet;
 use crate::view_id::ViewId;
-use rumormill_scenario::state::model::ClockMode;
-use std::sync::Arc;
+use rumormill_scenario::state::model::{ClockMode, Snapshot};
 
-impl App {
-    /// Opens the failure that the shown snapshot adds, if there is one. A simulation and a replay have paused there.
-    pub(super) fn follow_failures(&mut self) {
-        let snapshot = Arc::clone(&self.ui.snapshot);
-        let seen = std::mem::replace(&mut self.failures, snapshot.failures.len());
-        let Some(failure) = snapshot.failures.last().filter(|_| self.failures > seen) else { return };
-        let is_typing = self.popup.is_some() || self.input.is_some();
-        // Real nodes go on, and only a diagram would lose what has happened.
-        if is_typing || !snapshot.controls.pause && !failure.is_of_protocol() {
-            return;
-        }
-        (self.about, self.notice, self.problems, self.ui.traced, self.ui.lists_relays) = (0, 0, None, None, false);
-        self.open(if snapshot.sequence.is_some() { ViewId::Messages } else { ViewId::Faults }, true);
-        self.ui.enlarged = false;
-        self.views[self.ui.page(self.current)].show_failure(&mut self.ui);
-        self.frozen = !snapshot.controls.pause;
-        let (action, text) = match self.frozen {
-            true => (Action::Freeze, "the screen stands still at the failure, while the nodes go on"),
-            false => (Action::Pause, "the run has stopped at its failure"),
+/// What stands still at a failure.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Halt {
+    /// A simulation and a replay have paused there.
+    Run,
+    /// Real nodes go on.
+    Screen,
+}
+
+impl Halt {
+    pub(super) fn message(self, snapshot: &Snapshot, keys: &KeyMap, glyphs: GlyphSet) -> String {
+        let (action, text) = match self {
+            Self::Run => (Action::Pause, "the run has stopped at its failure"),
+            Self::Screen => (Action::Freeze, "the screen stands still at the failure, while the nodes go on"),
         };
-        let key = self.keys.label(action, &snapshot, self.glyphs.set).filter(|_| snapshot.clock.mode != ClockMode::Ended);
-        self.message = Some(key.map_or_else(|| text.to_owned(), |key| format!("{text}; {key} continues")));
+        match keys.label(action, snapshot, glyphs) {
+            Some(key) if snapshot.clock.mode != ClockMode::Ended => format!("{text}; {key} continues"),
+            _ => text.to_owned(),
+        }
     }
+}
+
+#[derive(Default)]
+pub(super) struct Failures {
+    /// The number of failures in the previous snapshot.
+    seen: usize,
+}
+
+impl Failures {
+    /// `None` unless a snapshot adds a failure that is worth stopping at.
+    pub(super) fn halt_at(&mut self, snapshot: &Snapshot) -> Option<Halt> {
+        let seen = std::mem::replace(&mut self.seen, snapshot.failures.len());
+        let latest = snapshot.failures.get(seen..)?.last()?;
+        if snapshot.controls.pause {
+            return Some(Halt::Run);
+        }
+
+        // Only a diagram would lose what has happened.
+        latest.is_of_protocol().then_some(Halt::Screen)
+    }
+}
+
+/// The view that shows failures. Closes whatever would cover its diagram.
+pub(super) fn choose_view(ui: &mut UiState) -> ViewId {
+    ui.traced = None;
+    ui.lists_relays = false;
+    if ui.snapshot.sequence.is_some() { ViewId::Messages } else { ViewId::Faults }
 }

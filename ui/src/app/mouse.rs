@@ -21,19 +21,23 @@ impl App {
             Hit::Node(_) | Hit::Column(_) | Hit::Row(_) if self.problems.is_some() => self.problems = None,
             Hit::Node(index) => self.ui.select_node(index),
             Hit::Column(column) => {
-                if let Some(table) = self.views[self.ui.page(self.current)].table(&self.ui) {
+                if let Some(table) = self.pages.view(&self.ui).table(&self.ui) {
                     table.sort_by(column);
-                    self.message = table.explanation();
+                    self.notices.message = table.explanation();
                 }
             }
             Hit::Row(position) if self.ui.shown_copy().is_some() => {
-                self.close_input();
+                self.typing.close(&mut self.ui);
                 if let Some(copy) = self.ui.shown_copy_mut() {
                     copy.select(position);
                 }
             }
-            Hit::Row(row) => self.views[self.ui.page(self.current)].select(&mut self.ui, row),
-            Hit::Problem(position) => self.problems.iter_mut().for_each(|problems| problems.select(position, &self.ui)),
+            Hit::Row(row) => self.pages.view(&self.ui).select(&mut self.ui, row),
+            Hit::Problem(position) => {
+                if let Some(list) = &mut self.problems {
+                    list.select(position, &self.ui);
+                }
+            }
             Hit::Action(_) | Hit::Field(_) | Hit::Panel(_) => {}
         }
         None
@@ -48,9 +52,9 @@ impl App {
     fn focus_at(&mut self, position: (u16, u16)) {
         match (self.hit_at(position, |hit| matches!(hit, Hit::Field(_) | Hit::Panel(_))), &mut self.popup) {
             (Some(Hit::Field(field)), Some(popup)) if field < popup.fields.len() => popup.selected = field,
-            (Some(Hit::Panel(panel)), None) if self.help.is_none() && self.problems.is_none() => {
+            (Some(Hit::Panel(panel)), None) if self.pages.help.is_none() && self.problems.is_none() => {
                 self.ui.focus = panel;
-                self.views[self.ui.page(self.current)].focused(&mut self.ui);
+                self.pages.view(&self.ui).focused(&mut self.ui);
             }
             _ => {}
         }
@@ -58,7 +62,7 @@ impl App {
 
     /// Scrolls the panel under the mouse.
     pub(super) fn scroll_panel(&mut self, position: (u16, u16), action: Action) {
-        if self.input.is_some() || self.popup.is_some() {
+        if self.is_asking() {
             return;
         }
         self.focus_at(position);

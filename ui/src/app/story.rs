@@ -1,46 +1,69 @@
-//! Follows the story of a preset, and goes to its stage and away from it.
+//! Decides who chooses what is shown: the story of a preset, or the user.
+//!
+//! The story does until the user opens something, and again once the user lets the run go on or returns to the stage.
 
-use super::App;
-use crate::keys::Action;
+use crate::input::outcome::Outcome;
+use crate::keys::{Action, InputMode};
+use crate::state::UiState;
 use crate::view_id::ViewId;
-use rumormill_scenario::Moment;
-use std::sync::Arc;
+use rumormill_scenario::state::model::Snapshot;
+use rumormill_scenario::{Moment, Scene};
 
-impl App {
-    /// Does what the new scenes of the story ask for.
-    pub(super) fn follow_story(&mut self) {
-        let snapshot = Arc::clone(&self.ui.snapshot);
-        let seen = std::mem::replace(&mut self.scenes, snapshot.unlisted_scenes + snapshot.story.len());
-        if !self.has_own_view {
-            for Moment { scene, .. } in snapshot.story.iter().skip(seen.saturating_sub(snapshot.unlisted_scenes)) {
-                scene.select.into_iter().for_each(|node| self.ui.select_node(node));
-                if let Some(view) = scene.view.as_deref().and_then(ViewId::find) {
-                    self.returns_to_stage |= self.ui.stage().is_some();
-                    self.open(view, true);
-                } else if !scene.stage.is_empty() && self.returns_to_stage {
-                    self.open_stage();
-                }
-            }
+#[derive(Default)]
+pub(super) struct Story {
+    /// The number of scenes that were played or skipped.
+    scenes: usize,
+    /// The user chose what is shown, so the story does not change it.
+    has_own_view: bool,
+    /// The story has left the stage for a view, and returns with its next panels.
+    returns_to_stage: bool,
+}
+
+impl Story {
+    /// The scenes that a snapshot adds. They are skipped for good while the user has chosen the view.
+    pub(super) fn scenes_to_play<'a>(&mut self, snapshot: &'a Snapshot) -> &'a [Moment] {
+        let first_new = self.scenes.saturating_sub(snapshot.unlisted_scenes);
+        self.scenes = snapshot.unlisted_scenes + snapshot.story.len();
+        if self.has_own_view {
+            return &[];
         }
-        // A stage that begins later does not replace the view that somebody has chosen.
-        self.ui.has_left_stage |= snapshot.stage.is_some() && self.current != ViewId::Cluster;
+        snapshot.story.get(first_new..).unwrap_or_default()
     }
 
-    /// The first view is behind the stage, so that its keys work there.
-    pub(super) fn open_stage(&mut self) {
-        self.open(ViewId::Cluster, false);
-        self.history.clear();
-        (self.ui.has_left_stage, self.ui.focus, self.ui.enlarged) = (false, 0, false);
-        (self.returns_to_stage, self.has_own_view) = (false, false);
+    pub(super) fn play(&mut self, scene: &Scene, ui: &mut UiState) -> Outcome {
+        if let Some(node) = scene.select {
+            ui.select_node(node);
+        }
+
+        if let Some(view) = scene.view.as_deref().and_then(ViewId::find) {
+            self.returns_to_stage |= ui.stage().is_some();
+            Outcome::Open(view)
+        } else if !scene.stage.is_empty() && self.returns_to_stage {
+            Outcome::Stage
+        } else {
+            Outcome::Nothing
+        }
     }
 
-    /// Shows the first view if an action changes only that.
-    pub(super) fn leave_stage_for(&mut self, action: Action) {
+    /// Notes what an action says about the user's wishes, before its handler performs it.
+    pub(super) fn note_action(&mut self, action: Action, mode: InputMode, ui: &mut UiState) {
         use Action::*;
-        let is_for_view = matches!(
-            action,
-            Topology | Ranking | Metric | Sort | Reverse | Columns | Filter | NextPanel | PreviousPanel | Enlarge
-        );
-        self.ui.has_left_stage |= is_for_view && self.ui.stage().is_some() && self.help.is_none() && self.input.is_none();
+        match action {
+            Show(_) | NextView | PreviousView | Enter => self.has_own_view = true,
+            Pause | NextStep => self.has_own_view = false,
+            // These change only the view behind the stage, so they uncover it.
+            Topology | Ranking | Metric | Sort | Reverse | Columns | Filter | NextPanel | PreviousPanel | Enlarge => {
+                ui.has_left_stage |= mode == InputMode::Stage;
+            }
+            _ => {}
+        }
+    }
+
+    pub(super) const fn return_to_stage(&mut self, ui: &mut UiState) {
+        self.returns_to_stage = false;
+        self.has_own_view = false;
+        ui.has_left_stage = false;
+        ui.focus = 0;
+        ui.enlarged = false;
     }
 }

@@ -1,6 +1,7 @@
 //! Reads the arguments of a command, finds the nodes and peers that they name, and says what is wrong with the others.
 
-use super::fault_keys::{LINK_FAULT, Outcome};
+use super::fault_keys::LINK_FAULT;
+use super::outcome::Outcome;
 use crate::state::UiState;
 use crate::state::peer_rows::PeerRow;
 use rumormill_scenario::preset::Fault;

@@ -1,6 +1,6 @@
 //! The keys that change a running cluster for good: its nodes, its links and its hash power; and the key for a double spend.
 
-use super::fault_keys::Outcome;
+use super::outcome::Outcome;
 use super::popup::PopUp;
 use crate::keys::Action;
 use crate::state::UiState;

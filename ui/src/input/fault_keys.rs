@@ -1,9 +1,9 @@
 //! Fault injection from the keyboard: turns the key of a fault into a command for the selected node or link, or into a pop-up.
 
+use super::outcome::Outcome;
 use super::popup::PopUp;
 use crate::keys::Action;
 use crate::state::UiState;
-use crate::view_id::ViewId;
 use rumormill_scenario::preset::Fault;
 use rumormill_scenario::state::model::{FaultKind, Snapshot, UserCommand};
 use rumormill_scenario::values::LinkChange;
@@ -17,24 +17,6 @@ pub(crate) const NODE_FAULT: Option<Duration> = Some(Duration::from_secs(30));
 
 /// The same for faults of links.
 pub(crate) const LINK_FAULT: Option<Duration> = Some(Duration::from_secs(60));
-
-/// The result of a key.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum Outcome {
-    Nothing,
-    Open(ViewId),
-    /// Clear the filter, return to the first panel, or return to the previous view.
-    Back,
-    /// Return to the previous view.
-    Leave,
-    /// The same as the key of an action.
-    Perform(Action),
-    Send(UserCommand),
-    /// Ask for details first.
-    Prompt(PopUp),
-    /// The reason, for the user.
-    Rejected(String),
-}
 
 /// Whether a fault pauses a node.
 pub(crate) fn active_pause(ui: &UiState, node: u32) -> bool {

@@ -8,5 +8,6 @@ pub(crate) mod command_line;
 pub(crate) mod edit_keys;
 pub(crate) mod fault_keys;
 pub(crate) mod line;
+pub(crate) mod outcome;
 pub(crate) mod payment;
 pub(crate) mod popup;

@@ -1,7 +1,7 @@
 //! Turns what the user types into a payment, or into the replacement of one.
 
 use super::arguments::{find_node, find_peer, port_name, starts_id};
-use super::fault_keys::Outcome;
+use super::outcome::Outcome;
 use super::popup::{Mistake, PopUp};
 use crate::state::UiState;
 use rumormill_scenario::limits::DEFAULT_FEE;

@@ -287,6 +287,13 @@ pub(crate) enum InputMode {
     Form,
 }
 
+impl InputMode {
+    /// Whether any character can be typed.
+    pub(crate) const fn takes_text(self) -> bool {
+        matches!(self, Self::Filter | Self::Command | Self::Amount | Self::Form)
+    }
+}
+
 impl KeyBinding {
     pub(crate) fn is_enabled(&self, mode: InputMode, snapshot: &Snapshot) -> bool {
         self.requires.is_met(snapshot) && self.works_in(mode)

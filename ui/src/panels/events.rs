@@ -2,7 +2,7 @@
 
 use crate::canvas::layout::{self, Size};
 use crate::canvas::line_writer::wrap;
-use crate::input::fault_keys::Outcome;
+use crate::input::outcome::Outcome;
 use crate::state::{Hit, RenderContext, UiState};
 use crate::view_id::ViewId;
 use crate::widgets::list::Cursor;

@@ -23,6 +23,7 @@ use rumormill_scenario::state::model::{Snapshot, UserCommand};
 use std::env;
 use std::io::{self, IsTerminal as _, Write as _};
 use std::mem::ManuallyDrop;
+use std::ops::ControlFlow;
 use std::process::{Command, Stdio};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -142,7 +143,8 @@ pub fn run(
     if options.theme != ThemeName::Mono {
         force_color_output(true);
     }
-    let result = run_until_quit(options, &mut latest, should_stop, &mut on_command, &mut on_suspend);
+    let host = Host { latest: &mut latest, should_stop, on_command: &mut on_command, on_suspend: &mut on_suspend };
+    let result = Dashboard::open(options, host).and_then(Dashboard::run);
     restore_terminal();
     if result.is_err() {
         // Operations on a closed terminal fail with various errors.
@@ -151,122 +153,188 @@ pub fn run(
     result
 }
 
-fn run_until_quit(
-    options: Options,
-    latest: &mut dyn FnMut() -> Option<Arc<Snapshot>>,
-    should_stop: &AtomicBool,
-    on_command: &mut dyn FnMut(UserCommand),
-    on_suspend: &mut dyn FnMut(),
-) -> io::Result<()> {
-    let has_mouse = options.mouse;
-    let frame = Duration::from_secs(1) / options.frame_rate.max(1);
-    enter(has_mouse)?;
-    let mut answers = Answers::default();
-    let mut inputs = if background::ask(&options)? { await_answer(&mut answers)? } else { Vec::new() };
-    let colors = options.colors;
-    let adapts_theme = options.theme == ThemeName::Default && colors != ColorDepth::Sixteen;
-    // Not dropped: that shows the cursor, which `restore_terminal` does already, and prints an error if it fails, which panics when
-    // standard error is the closed terminal.
-    let mut screen = ManuallyDrop::new(Terminal::new(CrosstermBackend::new(io::stdout()))?);
-    let mut size = CLEAR;
-    let mut app = App::new(options);
-    let mut needs_redraw = true;
-    let mut last_frame: Option<Instant> = None;
-    let mut last_activity = Instant::now();
-    let mut animated = Instant::now();
-    while ACTIVE.load(Ordering::SeqCst) && !should_stop.load(Ordering::Relaxed) {
-        if let Some(snapshot) = latest() {
-            needs_redraw |= app.set_snapshot(snapshot);
-        }
-        if animated.elapsed() >= ANIMATION_FRAME {
-            needs_redraw |= app.animate(animated.elapsed());
-            animated = Instant::now();
-        }
-        if let Some(command) = app.take_due_command() {
-            on_command(command);
-        }
-        if let Some(background) = answers.background.take()
-            && adapts_theme
-        {
-            app.set_background(background, colors);
-            needs_redraw = true;
-        }
-        check_terminal()?;
-        if RESUMED.swap(false, Ordering::SeqCst) {
-            if !job_control::wait_for_foreground(should_stop) {
+/// The program that runs the dashboard. [`run`] describes the fields.
+struct Host<'a> {
+    latest: &'a mut dyn FnMut() -> Option<Arc<Snapshot>>,
+    should_stop: &'a AtomicBool,
+    on_command: &'a mut dyn FnMut(UserCommand),
+    on_suspend: &'a mut dyn FnMut(),
+}
+
+/// An [`App`] on the terminal.
+struct Dashboard<'a> {
+    app: App,
+    host: Host<'a>,
+    /// Not dropped: that shows the cursor, which `restore_terminal` does already, and prints an error if it fails, which panics when
+    /// standard error is the closed terminal.
+    screen: ManuallyDrop<Terminal<CrosstermBackend<io::Stdout>>>,
+    size: (u16, u16),
+    has_mouse: bool,
+    /// The colors of the terminal, if the theme adapts to its background.
+    adaptive_colors: Option<ColorDepth>,
+    answers: Answers,
+    /// Those that are read and not yet handled.
+    inputs: Vec<Input>,
+    needs_redraw: bool,
+    /// The least time between two frames.
+    frame_time: Duration,
+    last_frame: Option<Instant>,
+    last_input: Instant,
+    last_animation: Instant,
+}
+
+impl<'a> Dashboard<'a> {
+    fn open(options: Options, host: Host<'a>) -> io::Result<Self> {
+        enter(options.mouse)?;
+        let mut answers = Answers::default();
+        let inputs = if background::ask(&options)? { await_answer(&mut answers)? } else { Vec::new() };
+        let adapts_theme = options.theme == ThemeName::Default && options.colors != ColorDepth::Sixteen;
+
+        Ok(Self {
+            host,
+            screen: ManuallyDrop::new(Terminal::new(CrosstermBackend::new(io::stdout()))?),
+            size: CLEAR,
+            has_mouse: options.mouse,
+            adaptive_colors: adapts_theme.then_some(options.colors),
+            answers,
+            inputs,
+            needs_redraw: true,
+            frame_time: Duration::from_secs(1) / options.frame_rate.max(1),
+            last_frame: None,
+            last_input: Instant::now(),
+            last_animation: Instant::now(),
+            app: App::new(options),
+        })
+    }
+
+    fn run(mut self) -> io::Result<()> {
+        while ACTIVE.load(Ordering::SeqCst) && !self.host.should_stop.load(Ordering::Relaxed) {
+            self.update();
+            check_terminal()?;
+            if RESUMED.swap(false, Ordering::SeqCst) && self.return_to_terminal()?.is_break() {
                 break;
             }
-            // Crossterm enables raw mode only if it was disabled before.
-            restore_terminal();
-            enter(has_mouse)?;
-            size = CLEAR;
+            self.draw_if_due()?;
+
+            self.await_inputs()?;
+            for input in std::mem::take(&mut self.inputs) {
+                if self.handle(&input)?.is_break() {
+                    return Ok(());
+                }
+            }
         }
+        Ok(())
+    }
+
+    /// Gives the app what changes without the user: the run, the time, and the terminal's background.
+    fn update(&mut self) {
+        if let Some(snapshot) = (self.host.latest)() {
+            self.needs_redraw |= self.app.set_snapshot(snapshot);
+        }
+
+        if self.last_animation.elapsed() >= ANIMATION_FRAME {
+            self.needs_redraw |= self.app.animate(self.last_animation.elapsed());
+            self.last_animation = Instant::now();
+        }
+        if let Some(command) = self.app.take_due_command() {
+            (self.host.on_command)(command);
+        }
+
+        if let Some(background) = self.answers.background.take()
+            && let Some(colors) = self.adaptive_colors
+        {
+            self.app.set_background(background, colors);
+            self.needs_redraw = true;
+        }
+    }
+
+    /// Sets the terminal up again after the process was stopped. Breaks if the run ends while it is in the background.
+    fn return_to_terminal(&mut self) -> io::Result<ControlFlow<()>> {
+        if !job_control::wait_for_foreground(self.host.should_stop) {
+            return Ok(ControlFlow::Break(()));
+        }
+        RESUMED.store(false, Ordering::SeqCst);
+
+        // Crossterm enables raw mode only if it was disabled before.
+        restore_terminal();
+        enter(self.has_mouse)?;
+        self.size = CLEAR;
+        Ok(ControlFlow::Continue(()))
+    }
+
+    fn draw_if_due(&mut self) -> io::Result<()> {
         // Polled, because crossterm can miss a resize event that arrives together with a key.
-        let now = terminal::size()?;
-        if now != size {
-            size = now;
-            screen.resize(Rect::new(0, 0, size.0, size.1))?;
-            needs_redraw = true;
+        let size = terminal::size()?;
+        if size != self.size {
+            self.size = size;
+            self.screen.resize(Rect::new(0, 0, size.0, size.1))?;
+            self.needs_redraw = true;
         }
-        let since = last_frame.map_or(frame, |last_frame| last_frame.elapsed());
-        if needs_redraw && since >= frame {
-            // The terminal shows the frame only when it is complete.
-            queue!(io::stdout(), terminal::BeginSynchronizedUpdate)?;
-            screen.draw(|frame| app.draw(frame.area(), frame.buffer_mut()))?;
-            execute!(io::stdout(), terminal::EndSynchronizedUpdate)?;
-            last_frame = Some(Instant::now());
-            needs_redraw = false;
+        if !self.needs_redraw || !self.until_next_frame().is_zero() {
+            return Ok(());
         }
-        let wait = if needs_redraw {
-            frame.saturating_sub(last_frame.map_or(frame, |last_frame| last_frame.elapsed()))
-        } else if app.is_animated() {
-            ANIMATION_FRAME.saturating_sub(animated.elapsed())
-        } else if last_activity.elapsed() < IDLE_AFTER {
+
+        // The terminal shows the frame only when it is complete.
+        queue!(io::stdout(), terminal::BeginSynchronizedUpdate)?;
+        self.screen.draw(|frame| self.app.draw(frame.area(), frame.buffer_mut()))?;
+        execute!(io::stdout(), terminal::EndSynchronizedUpdate)?;
+        self.last_frame = Some(Instant::now());
+        self.needs_redraw = false;
+        Ok(())
+    }
+
+    fn until_next_frame(&self) -> Duration {
+        self.last_frame.map_or(Duration::ZERO, |last| self.frame_time.saturating_sub(last.elapsed()))
+    }
+
+    /// Waits for the user until something else is due.
+    fn await_inputs(&mut self) -> io::Result<()> {
+        let wait = if self.needs_redraw {
+            self.until_next_frame()
+        } else if self.app.is_animated() {
+            ANIMATION_FRAME.saturating_sub(self.last_animation.elapsed())
+        } else if self.last_input.elapsed() < IDLE_AFTER {
             ACTIVE_POLL
         } else {
             IDLE_POLL
         };
-        let poll_start = Instant::now();
+
+        let start = Instant::now();
         let has_event = event::poll(wait)?;
-        if poll_start.elapsed() > wait + SUSPENDED {
+        if start.elapsed() > wait + SUSPENDED {
             resume();
         }
         if has_event {
-            inputs.extend(read_inputs(&mut answers)?);
+            self.inputs.extend(read_inputs(&mut self.answers)?);
         }
-        if inputs.is_empty() {
-            continue;
-        }
-        last_activity = Instant::now();
-        needs_redraw = true;
-        for input in std::mem::take(&mut inputs) {
-            if app.is_suspend(&input) {
-                restore_terminal();
-                on_suspend();
-                if !job_control::wait_for_foreground(should_stop) {
-                    return Ok(());
-                }
-                RESUMED.store(false, Ordering::SeqCst);
-                enter(has_mouse)?;
-                size = CLEAR;
-                continue;
-            }
-            if app.is_for_terminal(&input, Action::Redraw) {
-                size = CLEAR;
-            }
-            if let Some(command) = app.handle(&input) {
-                let quit = command == UserCommand::Quit;
-                on_command(command);
-                if quit {
-                    return Ok(());
-                }
-            }
-            if let Some(text) = app.copied.take() {
-                copy_to_clipboard(text)?;
-            }
-        }
+        Ok(())
     }
-    Ok(())
+
+    /// Passes an input to the app, and its results to the host and the clipboard. Breaks if the dashboard has to end.
+    fn handle(&mut self, input: &Input) -> io::Result<ControlFlow<()>> {
+        self.last_input = Instant::now();
+        self.needs_redraw = true;
+        if self.app.is_suspend(input) {
+            restore_terminal();
+            (self.host.on_suspend)();
+            return self.return_to_terminal();
+        }
+        if self.app.is_for_terminal(input, Action::Redraw) {
+            self.size = CLEAR;
+        }
+
+        if let Some(command) = self.app.handle(input) {
+            let quits = command == UserCommand::Quit;
+            (self.host.on_command)(command);
+            if quits {
+                return Ok(ControlFlow::Break(()));
+            }
+        }
+        if let Some(text) = self.app.copied.take() {
+            copy_to_clipboard(text)?;
+        }
+        Ok(ControlFlow::Continue(()))
+    }
 }
 
 /// Gives the terminal a moment to tell its background, so that the first frame has the right colors. Returns the keys typed meanwhile.

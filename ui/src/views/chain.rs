@@ -2,7 +2,7 @@
 
 use super::View;
 use crate::canvas::layout::{self, Size};
-use crate::input::fault_keys::Outcome;
+use crate::input::outcome::Outcome;
 use crate::keys::Action;
 use crate::panels::block_details;
 use crate::panels::chain::{self, Chain as Blocks};

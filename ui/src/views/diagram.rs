@@ -3,7 +3,7 @@
 use super::View;
 use super::stack::beside;
 use crate::canvas::layout::{self, Size};
-use crate::input::fault_keys::Outcome;
+use crate::input::outcome::Outcome;
 use crate::input::popup::PopUp;
 use crate::keys::Action;
 use crate::panels::sequence::{Diagram, details};

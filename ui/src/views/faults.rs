@@ -2,7 +2,8 @@
 
 use super::{View, conversation};
 use crate::canvas::layout::{self, Size};
-use crate::input::fault_keys::{self, Outcome};
+use crate::input::fault_keys;
+use crate::input::outcome::Outcome;
 use crate::keys::Action;
 use crate::panels::{expectations, faults, links, timeline};
 use crate::state::listening::Listening;

@@ -3,7 +3,7 @@
 use super::View;
 use crate::canvas::layout;
 use crate::canvas::line_writer::{width, wrap};
-use crate::input::fault_keys::Outcome;
+use crate::input::outcome::Outcome;
 use crate::keys::Action;
 use crate::panels::relays::contains;
 use crate::state::{Hit, RenderContext, UiState};

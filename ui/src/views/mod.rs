@@ -17,7 +17,7 @@ mod stack;
 pub(crate) mod sync;
 
 use crate::canvas::layout::Size;
-use crate::input::fault_keys::Outcome;
+use crate::input::outcome::Outcome;
 use crate::input::popup::PopUp;
 use crate::keys::Action;
 use crate::state::peer_rows::PeerRow;

@@ -1,6 +1,6 @@
 //! The keys that connect a node to a peer, disconnect, ban or unban the selected peer, or forget an address.
 
-use crate::input::fault_keys::Outcome;
+use crate::input::outcome::Outcome;
 use crate::input::popup::PopUp;
 use crate::keys::Action;
 use crate::state::UiState;

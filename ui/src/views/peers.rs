@@ -3,7 +3,8 @@
 use super::View;
 use super::{conversation, peer_keys};
 use crate::canvas::layout::{self, Size};
-use crate::input::fault_keys::{self, Outcome};
+use crate::input::fault_keys;
+use crate::input::outcome::Outcome;
 use crate::keys::Action;
 use crate::panels::peer_details::PeerDetails;
 use crate::panels::{address_book, peer_table};

@@ -3,7 +3,7 @@
 use super::{View, conversation};
 use crate::canvas::layout::{self, Size};
 use crate::canvas::line_writer::width;
-use crate::input::fault_keys::Outcome;
+use crate::input::outcome::Outcome;
 use crate::keys::Action;
 use crate::panels::blocks::Blocks;
 use crate::panels::peer_table::Peers;

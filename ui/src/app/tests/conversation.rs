@@ -48,13 +48,13 @@ fn enter_on_a_peer_or_a_link_asks_for_its_messages_until_the_user_leaves() {
         press(&mut app, "1");
         app.ui.select_node(0);
         press(&mut app, keys);
-        let view = app.current;
+        let view = app.pages.current();
 
         let id = app.ui.snapshot.nodes[peer].id.clone();
         assert_eq!(press(&mut app, "\n"), Some(UserCommand::Listen(Some((node, id)))), "{keys}");
         assert!(screen(&mut app, 80, 24).contains("asking the node"));
         assert_eq!(press_code(&mut app, KeyCode::Esc), Some(UserCommand::Listen(None)), "{keys}");
-        assert_eq!(app.current, view);
+        assert_eq!(app.pages.current(), view);
     }
 
     for key in ["4", "6"] {
@@ -83,7 +83,7 @@ fn pings_and_the_messages_of_a_run_are_one_step_away() {
     assert!(!screen(&mut app, 130, 40).contains("─ ping "));
 
     press(&mut app, "/get-block\n");
-    app.views[app.ui.page(app.current)].step(&mut app.ui, isize::MIN);
+    app.pages.view(&app.ui).step(&mut app.ui, isize::MIN);
     let is_on_run = (0..30).any(|_| {
         press(&mut app, "j");
         screen(&mut app, 130, 40).contains("This is the first of 12.")

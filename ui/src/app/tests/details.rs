@@ -25,7 +25,7 @@ fn selection_is_explained() {
         press(&mut app, view);
         for _ in 0..8 {
             press(&mut app, "s");
-            let explained = app.message.take();
+            let explained = app.notices.message.take();
             assert!(explained.is_some(), "{view}: {}", page(&mut app));
         }
     }
@@ -58,7 +58,7 @@ fn reorg_is_one_row_that_opens() {
     press(&mut app, "4/reorg\n\n");
     assert!(page(&mut app).contains("Reorg above block"));
     press_code(&mut app, KeyCode::Esc);
-    assert_eq!(app.current, ViewId::Messages);
+    assert_eq!(app.pages.current(), ViewId::Messages);
 }
 
 #[test]

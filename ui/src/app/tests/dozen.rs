@@ -159,16 +159,16 @@ fn paste_is_taken_whole_or_refused() {
     };
 
     let fitting = paste(":", &"x".repeat(MAX_TEXT));
-    assert_eq!((fitting.command_line.line().text().len(), fitting.message), (MAX_TEXT, None));
+    assert_eq!((fitting.typing.command_line.line().text().len(), fitting.notices.message), (MAX_TEXT, None));
     let too_long = paste(":", &"x".repeat(MAX_TEXT + 1));
-    assert!(too_long.command_line.line().text().is_empty() && too_long.message.is_some());
+    assert!(too_long.typing.command_line.line().text().is_empty() && too_long.notices.message.is_some());
 
     for (keys, pasted) in [("$", "bob 12"), ("$", &"x".repeat(MAX_TEXT + 1)), ("l", "1.5"), ("d", "101")] {
         let popup = paste(keys, pasted).popup.unwrap();
         assert!(popup.error().is_some_and(|error| error.contains("nothing was")), "{pasted}");
         assert_eq!(popup.fields[0].text(), paste(keys, "").popup.unwrap().fields[0].text());
     }
-    assert!(paste("", "q").message.is_some());
+    assert!(paste("", "q").notices.message.is_some());
 }
 
 #[test]
@@ -189,7 +189,11 @@ fn peer_can_be_named_wherever_an_address_is_expected() {
     assert_eq!(app.run_command("connect :8002"), Some(expected));
 
     assert_eq!(app.run_command("pay 8001 1,50"), None);
-    assert!(app.message.as_ref().is_some_and(|message| message.starts_with("1,50 is no amount")), "{:?}", app.message);
+    assert!(
+        app.notices.message.as_ref().is_some_and(|message| message.starts_with("1,50 is no amount")),
+        "{:?}",
+        app.notices.message
+    );
 }
 
 #[test]

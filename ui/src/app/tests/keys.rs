@@ -34,7 +34,7 @@ fn check_key(action: Action) {
         }
         Action::NextView | Action::PreviousView => {
             act(&mut app, action);
-            assert_eq!(app.current, if action == Action::NextView { ViewId::Node } else { ViewId::Payments });
+            assert_eq!(app.pages.current(), if action == Action::NextView { ViewId::Node } else { ViewId::Payments });
         }
         Action::Stage => super::stage::check_return(action),
         Action::NextStep | Action::PreviousStep | Action::Autoplay => super::stage::check_slide_key(action),
@@ -42,7 +42,7 @@ fn check_key(action: Action) {
         Action::EditPayment | Action::Remine => {}
         Action::Show(view) => {
             act(&mut app, action);
-            assert_eq!(app.current, view);
+            assert_eq!(app.pages.current(), view);
         }
         Action::Down => {
             act(&mut app, action);
@@ -68,7 +68,7 @@ fn check_key(action: Action) {
             page(&mut app);
             act(&mut app, action);
             let half = if action == Action::HalfPageDown { app.ui.node - 50 } else { 50 - app.ui.node };
-            assert_eq!(half, u32::from(app.page_rows / 2));
+            assert_eq!(half, u32::from(app.pages.rows / 2));
             assert!(half > 3);
         }
         Action::Right => {
@@ -85,12 +85,12 @@ fn check_key(action: Action) {
         Action::NextPanel => {
             act(&mut app, action);
             act(&mut app, Action::Enter);
-            assert_eq!(app.current, ViewId::Logs, "they have the details of an event");
+            assert_eq!(app.pages.current(), ViewId::Logs, "they have the details of an event");
         }
         Action::Problems => {
             act(&mut app, action);
             act(&mut app, Action::Enter);
-            assert_eq!((app.current, app.ui.node), (ViewId::Node, 2), "the first problem is about n2");
+            assert_eq!((app.pages.current(), app.ui.node), (ViewId::Node, 2), "the first problem is about n2");
         }
         Action::PreviousPanel => {
             act(&mut app, Action::NextPanel);
@@ -108,7 +108,7 @@ fn check_key(action: Action) {
         }
         Action::Enter => {
             act(&mut app, action);
-            assert_eq!(app.current, ViewId::Node);
+            assert_eq!(app.pages.current(), ViewId::Node);
             act(&mut app, action);
             assert!(page(&mut app).contains("Messages with n1"), "n0's first peer is n1");
         }
@@ -116,14 +116,14 @@ fn check_key(action: Action) {
             act(&mut app, Action::Enter);
             act(&mut app, Action::Enter);
             act(&mut app, action);
-            assert_eq!(app.current, ViewId::Node);
+            assert_eq!(app.pages.current(), ViewId::Node);
             act(&mut app, action);
-            assert_eq!(app.current, ViewId::Cluster);
+            assert_eq!(app.pages.current(), ViewId::Cluster);
             act(&mut app, action);
-            assert_eq!(app.current, ViewId::Cluster);
+            assert_eq!(app.pages.current(), ViewId::Cluster);
             act(&mut app, Action::Help);
             act(&mut app, action);
-            assert!(app.help.is_none());
+            assert!(app.pages.help.is_none());
         }
         Action::Topology => {
             act(&mut app, action);
@@ -174,7 +174,7 @@ fn check_key(action: Action) {
         Action::CommandLine => {
             act(&mut app, action);
             press(&mut app, "n7\n");
-            assert_eq!((app.current, app.ui.node), (ViewId::Node, 7));
+            assert_eq!((app.pages.current(), app.ui.node), (ViewId::Node, 7));
         }
         Action::Complete | Action::PreviousCandidate => {
             act(&mut app, Action::CommandLine);
@@ -215,8 +215,8 @@ fn check_key(action: Action) {
             act(&mut app, Action::Filter);
             press(&mut app, "block");
             act(&mut app, action);
-            assert_eq!(app.views[0].filter(&app.ui).map(|filter| filter.clone()), Some(String::new()));
-            assert_eq!(app.input, None);
+            assert_eq!(app.pages.view(&app.ui).filter(&app.ui).map(|filter| filter.clone()), Some(String::new()));
+            assert!(!app.typing.is_active());
         }
         Action::CursorLeft => check_edit(action, "ab cX d"),
         Action::CursorRight => check_edit(action, "ab c dX"),
@@ -234,7 +234,7 @@ fn check_key(action: Action) {
             let [up, down] = [Action::PreviousCommand, Action::NextCommand];
             for (action, text) in [(up, "n2"), (up, "n1"), (up, "n1"), (down, "n2"), (down, "typed"), (down, "typed")] {
                 act(&mut app, action);
-                assert_eq!(app.command_line.line().text(), text);
+                assert_eq!(app.typing.command_line.line().text(), text);
             }
         }
         Action::Redraw => assert!(app.is_for_terminal(&Input::Key(Key { code: KeyCode::Char('l'), control: true }), action)),
@@ -510,9 +510,9 @@ fn check_run_key(app: &mut App, action: Action) {
         }
         Action::Describe => {
             assert_eq!(act(app, action), None);
-            assert!(app.about > 0);
+            assert!(app.notices.description(&app.ui).is_some());
             act(app, action);
-            assert_eq!(app.about, 0);
+            assert_eq!(app.notices.description(&app.ui), None);
         }
         Action::Confirm
         | Action::Cancel
@@ -541,7 +541,7 @@ fn check_edit(action: Action, expected: &str) {
             "{key:?}:\n{}",
             page(&mut app)
         );
-        assert_eq!(app.views[0].filter(&app.ui).unwrap(), if prompt == "/" { expected } else { "" });
+        assert_eq!(app.pages.view(&app.ui).filter(&app.ui).unwrap(), if prompt == "/" { expected } else { "" });
     }
 }
 
@@ -612,7 +612,7 @@ fn popup_receives_all_keys() {
     let mut app = app();
     act(&mut app, Action::Kill);
     assert_eq!(press(&mut app, "qP8x"), None, "letters have no effect");
-    assert_eq!(app.current, ViewId::Cluster);
+    assert_eq!(app.pages.current(), ViewId::Cluster);
     let control_c = Key { code: KeyCode::Char('c'), control: true };
     assert_eq!(app.handle(&Input::Key(control_c)), Some(UserCommand::Quit));
 }

@@ -1,6 +1,7 @@
 //! Compares pages with snapshots, and draws extreme sizes and data.
 
 use super::*;
+use crate::keys::{Action, Input, InputMode, Key, KeyCode};
 use crate::style::glyphs::GlyphSet;
 use crate::style::theme::ThemeName;
 use ratatui::buffer::Buffer;
@@ -401,7 +402,7 @@ fn mouse_selects_and_scrolls() {
     assert_eq!(app.ui.node, 2);
     page(&mut app);
     click(&mut app, 26, 1);
-    assert_eq!(app.current, ViewId::Peers);
+    assert_eq!(app.pages.current(), ViewId::Peers);
     click(&mut app, 299, 199);
 }
 
@@ -411,9 +412,9 @@ fn paste_is_ignored_outside_text_fields() {
     app.handle(&Input::Paste("q".into()));
     act(&mut app, Action::Filter);
     app.handle(&Input::Paste("bl\nock\u{1b}".into()));
-    assert_eq!(app.views[0].filter(&app.ui).map(|filter| filter.clone()), Some("bl ock".to_owned()));
+    assert_eq!(app.pages.view(&app.ui).filter(&app.ui).map(|filter| filter.clone()), Some("bl ock".to_owned()));
     app.handle(&Input::Paste("x".repeat(9000)));
-    assert_eq!(app.views[0].filter(&app.ui).map(|filter| filter.len()), Some("bl ock".len()));
+    assert_eq!(app.pages.view(&app.ui).filter(&app.ui).map(|filter| filter.len()), Some("bl ock".len()));
 }
 
 #[test]
@@ -447,22 +448,22 @@ fn dashboard_follows_the_story() {
     (snapshot.clock.mode, snapshot.clock.elapsed) = (rumormill_scenario::state::model::ClockMode::Paused, Duration::from_secs(5));
     snapshot.story.push(moment("There are two branches now.", Some("chain")));
     app.set_snapshot(Arc::new(snapshot.clone()));
-    assert_eq!((app.current, app.ui.node), (ViewId::Chain, 3));
+    assert_eq!((app.pages.current(), app.ui.node), (ViewId::Chain, 3));
     let page = text(&drawn(&mut app, 100, 30));
     assert!(page.contains("There are two branches now.") && page.contains("press P to continue"), "{page}");
     // The user can go elsewhere until the story goes on.
     press(&mut app, "1");
     app.set_snapshot(Arc::new(snapshot.clone()));
-    assert_eq!(app.current, ViewId::Cluster);
+    assert_eq!(app.pages.current(), ViewId::Cluster);
     snapshot.story.push(moment("Here is why.", Some("faults")));
     snapshot.clock.elapsed = Duration::from_secs(9);
     app.set_snapshot(Arc::new(snapshot.clone()));
-    assert_eq!(app.current, ViewId::Cluster, "somebody reads it");
+    assert_eq!(app.pages.current(), ViewId::Cluster, "somebody reads it");
     assert!(text(&drawn(&mut app, 100, 30)).contains("press 7"));
     press(&mut app, "P");
     snapshot.story.push(moment("Here is when.", Some("chain")));
     app.set_snapshot(Arc::new(snapshot.clone()));
-    assert_eq!(app.current, ViewId::Chain);
+    assert_eq!(app.pages.current(), ViewId::Chain);
     snapshot.story.push(moment("One of them is gone.", None));
     // The user paused it again later.
     snapshot.clock.elapsed = Duration::from_secs(9);

@@ -27,9 +27,9 @@ fn hints_do_what_their_keys_do() {
         assert_eq!(app.ui.node, node, "{hint}");
     }
     click(&mut app, "? help");
-    assert!(app.help.is_some());
+    assert!(app.pages.help.is_some());
     click(&mut app, "6 Chain");
-    assert!(app.help.is_none() && app.current == ViewId::Chain);
+    assert!(app.pages.help.is_none() && app.pages.current() == ViewId::Chain);
     assert_eq!(click(&mut app, "q quit"), Some(UserCommand::Quit));
 }
 
@@ -45,7 +45,7 @@ fn pop_up_is_filled_in_with_clicks() {
     let command = click(&mut clicked, "Enter applies");
     press(&mut typed, "l");
     press_code(&mut typed, KeyCode::Down);
-    assert!(command.is_some() && clicked.current == ViewId::Cluster);
+    assert!(command.is_some() && clicked.pages.current() == ViewId::Cluster);
     assert_eq!(command, press(&mut typed, "+\n"));
     click(&mut clicked, "x kill");
     assert_eq!((click(&mut clicked, "Esc cancels"), clicked.popup), (None, None));
@@ -71,7 +71,7 @@ fn command_does_not_confirm_an_open_pop_up() {
     let delay = Fault::link(2, None, LinkChange::latency(Duration::from_millis(70)));
     assert_eq!(app.run_command("latency n2 70ms 5s"), Some(UserCommand::inject(delay, Some(Duration::from_secs(5)))));
     assert!(app.popup.is_none());
-    assert!(app.run_command("nonsense").is_none() && app.message.is_some());
+    assert!(app.run_command("nonsense").is_none() && app.notices.message.is_some());
 }
 
 #[test]

@@ -56,7 +56,7 @@ fn keys_apply_to_the_node_of_the_selected_problem() {
     act(&mut app, Action::First);
     assert_eq!(app.ui.node, 0);
     act(&mut app, Action::Enter);
-    assert_eq!(app.current, ViewId::Node);
+    assert_eq!(app.pages.current(), ViewId::Node);
 }
 
 #[test]
@@ -66,7 +66,7 @@ fn fault_is_undone_only_if_it_is_highlighted() {
     act(&mut app, Action::NextPanel);
     assert!(highlighted(&mut app).iter().all(|row| !row.contains("loss 20%")), "the timeline has the focus");
     assert_eq!(act(&mut app, Action::UndoSelected), None);
-    assert!(app.message.is_some());
+    assert!(app.notices.message.is_some());
     assert!(highlighted(&mut app).iter().any(|row| row.contains("loss 20%")));
     assert_eq!(act(&mut app, Action::UndoSelected), Some(UserCommand::Undo(Some(1))));
 }
@@ -120,7 +120,7 @@ fn disconnect_does_not_apply_to_another_peer() {
         }));
     });
     assert_eq!(app.perform(Action::Disconnect), None);
-    assert_eq!(app.message, Some(format!("{} is not connected", peer.name)));
+    assert_eq!(app.notices.message, Some(format!("{} is not connected", peer.name)));
 }
 
 #[test]

@@ -1,8 +1,6 @@
 //! Presents a story like a slide deck: the next note, earlier ones with their pictures, and autoplay.
 
-use super::App;
-use crate::state::spread::Spread;
-use rumormill_scenario::state::model::{Snapshot, UserCommand};
+use rumormill_scenario::state::model::Snapshot;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
@@ -54,14 +52,14 @@ impl Slides {
     }
 
     /// The slide before what is shown; `None` at the first one.
-    fn back(&mut self) -> Option<Arc<Snapshot>> {
+    pub(super) fn back(&mut self) -> Option<Arc<Snapshot>> {
         let (slide, snapshot) = self.kept.range(..self.shown.unwrap_or(position(&self.present))).next_back()?;
         self.shown = Some(*slide);
         Some(Arc::clone(snapshot))
     }
 
     /// The slide after the earlier one that is shown, or else the present.
-    fn forward(&mut self) -> Arc<Snapshot> {
+    pub(super) fn forward(&mut self) -> Arc<Snapshot> {
         let after = self.shown.map_or(u32::MAX, |slide| slide + 1);
         let next = self.kept.range(after..).next().filter(|(slide, _)| **slide < position(&self.present));
         self.shown = next.map(|(slide, _)| *slide);
@@ -75,7 +73,7 @@ impl Slides {
 }
 
 /// The slide at which a run waits, or the one that it is on its way to.
-fn position(snapshot: &Snapshot) -> u32 {
+pub(super) fn position(snapshot: &Snapshot) -> u32 {
     snapshot.slide.saturating_add((!snapshot.waits_for_reader()).into())
 }
 
@@ -89,7 +87,7 @@ pub(super) struct Autoplay {
 
 impl Autoplay {
     /// Lets time pass on a slide. Returns whether it has been up long enough.
-    fn is_due(&mut self, snapshot: &Snapshot, by: Duration) -> bool {
+    pub(super) fn is_due(&mut self, snapshot: &Snapshot, by: Duration) -> bool {
         if self.slide != snapshot.slide {
             *self = Self { slide: snapshot.slide, waited: Duration::ZERO };
         }
@@ -101,97 +99,5 @@ impl Autoplay {
             self.waited = Duration::ZERO;
         }
         is_due
-    }
-}
-
-impl App {
-    pub(super) fn next_slide(&mut self) -> Option<UserCommand> {
-        if self.slides.is_in_past() {
-            let snapshot = self.slides.forward();
-            self.show_slide(snapshot);
-            return None;
-        }
-        if self.frozen || self.moments.age().is_some() {
-            self.show_present();
-            return None;
-        }
-
-        let snapshot = &self.ui.snapshot;
-        if snapshot.controls.pause {
-            return Some(UserCommand::Slide(snapshot.slide.saturating_add(1)));
-        }
-        let reason =
-            if self.is_at_answer() { "this is the last step" } else { "real nodes don't wait: the next step comes by itself" };
-        self.message = Some(reason.to_owned());
-        None
-    }
-
-    pub(super) fn previous_slide(&mut self) -> Option<UserCommand> {
-        let snapshot = &self.ui.snapshot;
-        if snapshot.recording.is_some() && position(snapshot) > 1 {
-            return Some(UserCommand::Slide(position(snapshot) - 1));
-        }
-
-        match self.slides.back() {
-            Some(snapshot) => self.show_slide(snapshot),
-            None => self.message = Some("this is the first step".to_owned()),
-        }
-        None
-    }
-
-    fn show_slide(&mut self, snapshot: Arc<Snapshot>) {
-        self.frozen = false;
-        self.pending = None;
-        self.moments.end();
-        self.ui.spread = Spread::default();
-        self.show(snapshot);
-    }
-
-    pub(super) fn toggle_autoplay(&mut self) -> Option<UserCommand> {
-        if self.autoplay.take().is_some() {
-            return None;
-        }
-
-        self.autoplay = Some(Autoplay::default());
-        // A note without `pause` waits only if it is asked for.
-        if self.waits_on_slide() { None } else { self.next_slide() }
-    }
-
-    /// Lets time pass for autoplay. Returns whether the screen changes.
-    pub(super) fn advance_autoplay(&mut self, by: Duration) -> bool {
-        let is_busy = self.frozen || self.help.is_some() || self.input.is_some() || self.popup.is_some();
-        if is_busy || !self.waits_on_slide() || self.is_at_answer() {
-            return false;
-        }
-
-        let is_due = self.autoplay.as_mut().is_some_and(|autoplay| autoplay.is_due(&self.ui.snapshot, by));
-        if is_due {
-            self.due_command = self.next_slide();
-        }
-        is_due
-    }
-
-    /// Whether the picture stands still at a note until somebody goes on.
-    pub fn waits_on_slide(&self) -> bool {
-        self.slides.is_in_past() || self.moments.age().is_none() && self.ui.snapshot.waits_for_reader()
-    }
-
-    /// Whether the last slide of a lesson is shown, after which nothing comes.
-    pub fn is_at_answer(&self) -> bool {
-        self.ui.snapshot.stage.as_ref().is_some_and(|stage| stage.comparison.is_some())
-    }
-
-    pub const fn is_autoplaying(&self) -> bool {
-        self.autoplay.is_some()
-    }
-
-    /// The command that autoplay has for the run, once. Ask for it after [`animate`](Self::animate).
-    pub const fn take_due_command(&mut self) -> Option<UserCommand> {
-        self.due_command.take()
-    }
-
-    /// What is on the screen, which may be an earlier moment of the run.
-    pub fn shown(&self) -> &Snapshot {
-        &self.ui.snapshot
     }
 }

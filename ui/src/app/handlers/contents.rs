@@ -1,0 +1,38 @@
+//! The data in the views: which network and which messages they show, from when they count, and copying from them.
+
+use crate::input::outcome::Outcome;
+use crate::keys::Action;
+use crate::state::UiState;
+use crate::views::View;
+
+pub(crate) fn perform(action: Action, view: &dyn View, ui: &mut UiState) -> Outcome {
+    match action {
+        Action::Copy => Outcome::Copy(view.selection_text(ui)),
+        Action::ResetCounters => {
+            ui.reset_counters();
+            Outcome::Done("the counters of messages, duplicates, drops and reorgs start from zero".to_owned())
+        }
+        Action::NextNetwork => next_network(ui),
+        Action::Diagram => toggle_diagram(ui),
+        _ => Outcome::Nothing,
+    }
+}
+
+fn next_network(ui: &mut UiState) -> Outcome {
+    if ui.next_network() { Outcome::Nothing } else { Outcome::rejected("all watched nodes are on one network") }
+}
+
+/// Switches between the sequence diagram and the relayed messages. The messages on a link have no such choice.
+fn toggle_diagram(ui: &mut UiState) -> Outcome {
+    if ui.listening.is_some() {
+        return Outcome::Nothing;
+    }
+    if ui.snapshot.sequence.is_none() {
+        return Outcome::rejected("the diagram shows the messages of custom protocols, and this run has none");
+    }
+
+    ui.lists_relays = ui.shows_diagram();
+    ui.traced = None;
+    ui.focus = 0;
+    Outcome::Nothing
+}

@@ -1,0 +1,30 @@
+//! Opens the help, moves in it, and closes it.
+
+use super::pages::Pages;
+use crate::input::outcome::Outcome;
+use crate::keys::Action;
+use crate::state::UiState;
+use crate::views::help::Help;
+use crate::widgets::list::row_step;
+
+/// Whether the open help keeps an action from the view behind it, as it does those that move by rows.
+pub(super) const fn takes(action: Action) -> bool {
+    matches!(action, Action::Back | Action::NextPanel | Action::PreviousPanel)
+}
+
+/// The key for help opens the short one, goes on to the full one, and closes that.
+pub(crate) fn perform(action: Action, pages: &mut Pages, ui: &UiState) -> Outcome {
+    let Some(help) = &mut pages.help else {
+        let can_filter = pages.view(ui).filter(ui).is_some();
+        pages.help = Some(Help { can_filter, ..Help::default() });
+        return Outcome::Nothing;
+    };
+
+    match action {
+        Action::Help if !help.is_full => *help = Help { is_full: true, ..Help::default() },
+        Action::Help | Action::Back => pages.help = None,
+        _ if let Some(by) = row_step(action, pages.rows) => help.scroll.step(by),
+        _ => {}
+    }
+    Outcome::Nothing
+}

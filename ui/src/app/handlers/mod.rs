@@ -1,0 +1,125 @@
+//! What actions do, grouped by what they act on.
+//!
+//! Each handler gets only the state that it needs. For anything beyond that, it returns an
+//! [`Outcome`](crate::input::outcome::Outcome).
+
+pub(super) mod contents;
+pub(super) mod help;
+pub(super) mod pages;
+pub(super) mod playback;
+pub(super) mod popup;
+pub(super) mod problems;
+pub(super) mod run;
+pub(super) mod table;
+pub(super) mod tampering;
+pub(super) mod typing;
+
+use crate::keys::{Action, InputMode};
+use crate::state::UiState;
+
+/// Who performs an action. Unless it says otherwise, that is `perform` in the module of the same name.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Handler {
+    /// Commands for the run that are the same in every view.
+    Run,
+    /// Which moment of the run is shown, and how fast it goes on.
+    Playback,
+    /// Which view is open, and which of its panels has the focus.
+    Pages,
+    /// The selected row of the panel with the focus: [`Pages::move_selection`](pages::Pages::move_selection).
+    Rows,
+    Help,
+    /// The data in the views.
+    Contents,
+    /// The order and the columns of a table.
+    Table,
+    /// Whatever depends on the open view, such as a fault of its selected link: [`View::perform`](crate::views::View::perform).
+    View,
+    /// A command, a filter or an amount.
+    Typing,
+    PopUp,
+    /// A copy of blocks on the stage.
+    Tampering,
+    /// Opens the list of problems, which then gets every action first.
+    Problems,
+    /// The action has had its effect before it is routed.
+    Nobody,
+}
+
+impl Handler {
+    /// What covers the views takes the actions that it has a use for. All others have one handler each.
+    pub(super) fn of(action: Action, mode: InputMode, ui: &UiState) -> Self {
+        let usual = Self::usual(action);
+        match mode {
+            InputMode::PopUp | InputMode::Form if action != Action::Quit => Self::PopUp,
+            InputMode::Help if help::takes(action) || usual == Self::Rows => Self::Help,
+            InputMode::Stage if tampering::takes(action) && ui.shown_copy().is_some() => Self::Tampering,
+            _ => usual,
+        }
+    }
+
+    const fn usual(action: Action) -> Self {
+        use Action::*;
+        match action {
+            Quit | Publish | Mine | Traffic | Pay | Dismiss => Self::Run,
+
+            Freeze | Pause | Step | Faster | Slower => Self::Playback,
+            SeekBack | SeekForward | PreviousMark | NextMark | Home | End => Self::Playback,
+            NextStep | PreviousStep | Autoplay => Self::Playback,
+
+            Show(_) | NextView | PreviousView | Stage | NextPanel | PreviousPanel | Enlarge | Back => Self::Pages,
+            Up | Down | PageUp | PageDown | HalfPageUp | HalfPageDown | First | Last => Self::Rows,
+            Help => Self::Help,
+            Copy | ResetCounters | NextNetwork | Diagram => Self::Contents,
+            Sort | Reverse | Columns => Self::Table,
+
+            Enter | Left | Right | AllNodes | NextLink | Mark => Self::View,
+            Topology | Ranking | Metric | Follow | NextLevel | NextKind | NextCause => Self::View,
+            Kill | Restart | PauseNode | Cut | Partition | Latency | Loss | Bandwidth => Self::View,
+            Undo | UndoSelected | ClearFaults | SavePreset => Self::View,
+            AddNode | RemoveNode | ToggleLink | HashPower | DoubleSpend => Self::View,
+            Connect | Disconnect | Ban | Unban | Forget | Bump | CancelPayment => Self::View,
+
+            Filter | CommandLine | Accept | CancelInput => Self::Typing,
+            Complete | PreviousCandidate | PreviousCommand | NextCommand => Self::Typing,
+            CursorLeft | CursorRight | CursorToStart | CursorToEnd => Self::Typing,
+            DeleteInputCharacter | DeleteNextCharacter | DeleteWord | EmptyInput => Self::Typing,
+
+            Confirm | Cancel | PreviousField | NextField | Decrease | Increase | DeleteCharacter => Self::PopUp,
+            EditPayment | Remine => Self::Tampering,
+            Problems => Self::Problems,
+
+            // The terminal carries out the first two, and `App::act` the third.
+            Suspend | Redraw | Describe => Self::Nobody,
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::view_id::ViewId;
+
+    fn handlers<const N: usize>(mode: InputMode, actions: [Action; N]) -> [Handler; N] {
+        actions.map(|action| Handler::of(action, mode, &UiState::default()))
+    }
+
+    #[test]
+    fn form_takes_the_keys_for_text_but_not_the_one_that_quits() {
+        let actions = [Action::DeleteWord, Action::Quit];
+        assert_eq!(handlers(InputMode::Command, actions), [Handler::Typing, Handler::Run]);
+        assert_eq!(handlers(InputMode::Form, actions), [Handler::PopUp, Handler::Run]);
+    }
+
+    #[test]
+    fn help_takes_the_keys_that_would_move_in_the_view_behind_it() {
+        let actions = [Action::Down, Action::NextPanel, Action::Pause];
+        assert_eq!(handlers(InputMode::View(ViewId::Logs), actions), [Handler::Rows, Handler::Pages, Handler::Playback]);
+        assert_eq!(handlers(InputMode::Help, actions), [Handler::Help, Handler::Help, Handler::Playback]);
+    }
+
+    #[test]
+    fn stage_without_a_copy_of_blocks_leaves_the_keys_to_the_first_view() {
+        assert_eq!(handlers(InputMode::Stage, [Action::Down, Action::Enter]), [Handler::Rows, Handler::View]);
+    }
+}

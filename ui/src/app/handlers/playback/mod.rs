@@ -1,0 +1,232 @@
+//! Which moment of the run is shown, and how fast the run goes on.
+//!
+//! The dashboard shows the latest snapshot, unless one of these applies. The run goes on meanwhile, and any command ends all three.
+//!
+//! | The user has | What is shown |
+//! |---|---|
+//! | Gone back to an earlier note | The run at that note, from `slides` |
+//! | Frozen the screen | What was shown then |
+//! | Rewound a live run | The run a fixed time ago, from `moments` |
+//!
+//! A replay keeps no past, because it can be asked for any moment. Those commands come from `requests`, as do the ones for the speed.
+
+mod footprint;
+mod moments;
+mod requests;
+mod slides;
+
+use crate::input::outcome::Outcome;
+use crate::keys::Action;
+use crate::panels::stage::head::Pacing;
+use crate::state::UiState;
+use crate::state::spread::Spread;
+use moments::Moments;
+use requests::Requests;
+use rumormill_scenario::state::model::{Snapshot, UserCommand};
+use slides::{Autoplay, Slides};
+use std::sync::Arc;
+use std::time::Duration;
+
+#[derive(Default)]
+pub(crate) struct Playback {
+    slides: Slides,
+    moments: Moments,
+    is_frozen: bool,
+    /// The snapshot to show when the screen is unfrozen.
+    pending: Option<Arc<Snapshot>>,
+    autoplay: Option<Autoplay>,
+    requests: Requests,
+}
+
+impl Playback {
+    pub(crate) fn new(autoplays: bool) -> Self {
+        Self { autoplay: autoplays.then(Autoplay::default), ..Self::default() }
+    }
+
+    /// Keeps the latest snapshot. Returns the one to show now, unless the screen stands still.
+    pub(crate) fn receive(&mut self, latest: Arc<Snapshot>) -> Option<Arc<Snapshot>> {
+        self.slides.add(&latest);
+        let due = self.moments.add(latest);
+        if self.slides.is_in_past() {
+            return None;
+        }
+        if self.is_frozen {
+            self.pending = Some(due);
+            return None;
+        }
+        Some(due)
+    }
+
+    /// Counts a snapshot that is shown.
+    pub(crate) fn age_requests(&mut self) {
+        self.requests.snapshot_received();
+    }
+
+    /// Returns the snapshot to show then; `None` if the present is shown already.
+    pub(crate) fn return_to_present(&mut self) -> Option<Arc<Snapshot>> {
+        self.is_frozen = false;
+        let pending = self.pending.take();
+        let latest = self.moments.end();
+        self.slides.end().or(latest).or(pending)
+    }
+
+    pub(crate) fn perform(&mut self, action: Action, ui: &mut UiState) -> Outcome {
+        if matches!(action, Action::NextStep | Action::PreviousStep | Action::Pause) {
+            // The presenter has taken over.
+            self.stop_autoplay();
+        }
+
+        let shown = &*ui.snapshot;
+        match action {
+            Action::NextStep => self.next_slide(ui),
+            Action::PreviousStep => self.previous_slide(ui),
+            Action::Autoplay => self.toggle_autoplay(ui),
+            Action::Pause | Action::SeekForward if self.slides.is_in_past() => self.next_slide(ui),
+            Action::SeekBack if self.slides.is_in_past() => self.previous_slide(ui),
+
+            Action::Freeze => self.toggle_freeze(),
+            // Stops what is on the screen, not the run, which goes on unseen.
+            Action::Pause if self.is_rewound() => self.toggle_freeze(),
+            Action::Pause => Outcome::Send(UserCommand::TogglePause),
+            Action::Step => Outcome::Send(UserCommand::Step),
+            Action::Faster => send_or(self.requests.change_speed(shown, true), "there is no higher speed"),
+            Action::Slower => send_or(self.requests.change_speed(shown, false), "there is no lower speed; P pauses"),
+
+            Action::SeekBack | Action::SeekForward => self.seek(shown, action == Action::SeekForward),
+            Action::PreviousMark => send_or(self.requests.seek_mark(shown, false), "no earlier mark"),
+            Action::NextMark => send_or(self.requests.seek_mark(shown, true), "no later mark"),
+            Action::Home | Action::End if let Some(recording) = &shown.recording => {
+                Outcome::Send(self.requests.seek_to_end(recording, action == Action::End))
+            }
+            Action::Home => Outcome::Perform(Action::First),
+            Action::End => Outcome::Perform(Action::Last),
+            _ => Outcome::Nothing,
+        }
+    }
+
+    fn toggle_freeze(&mut self) -> Outcome {
+        self.is_frozen = !self.is_frozen;
+        self.pending.take().map_or(Outcome::Nothing, Outcome::Show)
+    }
+
+    /// Moves a few seconds: in a replay, or else among the last moments.
+    fn seek(&mut self, shown: &Snapshot, forward: bool) -> Outcome {
+        if let Some(command) = self.requests.seek(shown, forward) {
+            return Outcome::Send(command);
+        }
+        match self.moments.step(!forward) {
+            Some(snapshot) => Outcome::Show(snapshot),
+            None if forward => Outcome::rejected("this is the present"),
+            None => Outcome::rejected("this is the oldest moment that is kept"),
+        }
+    }
+
+    /// Catches up with the run, or else asks it to go on.
+    fn next_slide(&mut self, ui: &mut UiState) -> Outcome {
+        if self.slides.is_in_past() {
+            let slide = self.slides.forward();
+            return self.show_slide(slide, ui);
+        }
+        if self.is_frozen || self.is_rewound() {
+            return self.return_to_present().map_or(Outcome::Nothing, Outcome::Show);
+        }
+
+        let shown = &ui.snapshot;
+        if shown.controls.pause {
+            Outcome::Send(UserCommand::Slide(shown.slide.saturating_add(1)))
+        } else if is_at_answer(shown) {
+            Outcome::rejected("this is the last step")
+        } else {
+            Outcome::rejected("real nodes don't wait: the next step comes by itself")
+        }
+    }
+
+    fn previous_slide(&mut self, ui: &mut UiState) -> Outcome {
+        let position = slides::position(&ui.snapshot);
+        if ui.snapshot.recording.is_some() && position > 1 {
+            return Outcome::Send(UserCommand::Slide(position - 1));
+        }
+
+        match self.slides.back() {
+            Some(slide) => self.show_slide(slide, ui),
+            None => Outcome::rejected("this is the first step"),
+        }
+    }
+
+    fn show_slide(&mut self, slide: Arc<Snapshot>, ui: &mut UiState) -> Outcome {
+        self.is_frozen = false;
+        self.pending = None;
+        self.moments.end();
+        ui.spread = Spread::default();
+        Outcome::Show(slide)
+    }
+
+    fn toggle_autoplay(&mut self, ui: &mut UiState) -> Outcome {
+        if self.autoplay.take().is_some() {
+            return Outcome::Nothing;
+        }
+
+        self.autoplay = Some(Autoplay::default());
+        // A note without `pause` waits only if it is asked for.
+        if self.waits_on_slide(&ui.snapshot) { Outcome::Nothing } else { self.next_slide(ui) }
+    }
+
+    /// Lets time pass for autoplay. `None` until it goes on to the next slide.
+    pub(crate) fn advance_autoplay(&mut self, ui: &mut UiState, by: Duration) -> Option<Outcome> {
+        if self.is_frozen || !self.waits_on_slide(&ui.snapshot) || is_at_answer(&ui.snapshot) {
+            return None;
+        }
+
+        let is_due = self.autoplay.as_mut()?.is_due(&ui.snapshot, by);
+        is_due.then(|| self.next_slide(ui))
+    }
+
+    pub(crate) const fn stop_autoplay(&mut self) {
+        self.autoplay = None;
+    }
+
+    pub(crate) const fn is_autoplaying(&self) -> bool {
+        self.autoplay.is_some()
+    }
+
+    pub(crate) const fn is_frozen(&self) -> bool {
+        self.is_frozen
+    }
+
+    pub(crate) const fn set_frozen(&mut self, is_frozen: bool) {
+        self.is_frozen = is_frozen;
+    }
+
+    fn is_rewound(&self) -> bool {
+        self.moments.age().is_some()
+    }
+
+    /// Whether the picture stands still at a note until somebody goes on.
+    pub(crate) fn waits_on_slide(&self, shown: &Snapshot) -> bool {
+        self.slides.is_in_past() || !self.is_rewound() && shown.waits_for_reader()
+    }
+
+    pub(crate) fn pacing(&self, shown: &Snapshot) -> Pacing {
+        Pacing {
+            is_waiting: self.waits_on_slide(shown),
+            is_autoplaying: self.is_autoplaying(),
+            is_frozen: self.is_frozen,
+            age: self.moments.age(),
+        }
+    }
+}
+
+fn send_or(command: Option<UserCommand>, reason: &str) -> Outcome {
+    command.map_or_else(|| Outcome::rejected(reason), Outcome::Send)
+}
+
+/// Whether this is the last slide of a lesson, after which nothing comes.
+pub(crate) fn is_at_answer(shown: &Snapshot) -> bool {
+    shown.stage.as_ref().is_some_and(|stage| stage.comparison.is_some())
+}
+
+/// Whether a replay has gone back to another slide, or a lesson has begun another run.
+pub(crate) fn starts_over(shown: &Snapshot, next: &Snapshot) -> bool {
+    let is_other_slide = next.slide != shown.slide || next.title != shown.title;
+    is_other_slide && next.clock.elapsed < shown.clock.elapsed
+}

@@ -1,0 +1,38 @@
+//! Changes the fields of the open pop-up, and applies or cancels it.
+
+use crate::input::outcome::Outcome;
+use crate::input::payment;
+use crate::input::popup::{Mistake, PopUp};
+use crate::keys::Action;
+use crate::state::UiState;
+use crate::views::View;
+
+pub(crate) fn perform(action: Action, open: &mut Option<PopUp>, view: &mut dyn View, ui: &UiState) -> Outcome {
+    let Some(popup) = open else { return Outcome::Nothing };
+    match action {
+        Action::Cancel => *open = None,
+        Action::Confirm if popup.go_to_empty_field() => {}
+        Action::Confirm => match submit(popup, view, ui) {
+            Ok(outcome) => {
+                *open = None;
+                return outcome;
+            }
+            Err(mistake) => popup.reject(mistake),
+        },
+        _ => popup.perform(action),
+    }
+    Outcome::Nothing
+}
+
+/// A pop-up is the form for a payment, has the details of a command, or chooses what its view shows.
+fn submit(popup: &PopUp, view: &mut dyn View, ui: &UiState) -> Result<Outcome, Mistake> {
+    if popup.is_form {
+        return payment::submit(popup, ui);
+    }
+    if let Some(command) = popup.command() {
+        return Ok(Outcome::Send(command));
+    }
+
+    view.choose(popup, ui).map_err(|text| Mistake { field: None, text })?;
+    Ok(Outcome::Nothing)
+}

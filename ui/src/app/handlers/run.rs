@@ -1,0 +1,55 @@
+//! The commands for the run that are the same in every view.
+
+use crate::input::arguments::find_address;
+use crate::input::outcome::Outcome;
+use crate::input::payment;
+use crate::keys::Action;
+use crate::state::UiState;
+use crate::state::peer_rows::PeerRow;
+use crate::views::View;
+use rumormill_scenario::state::model::UserCommand;
+
+pub(crate) fn perform(action: Action, view: &dyn View, ui: &UiState) -> Outcome {
+    match action {
+        Action::Quit => Outcome::Send(UserCommand::Quit),
+        Action::Publish => Outcome::Send(UserCommand::Publish(ui.node)),
+        Action::Mine => Outcome::Send(UserCommand::Mine { node: ui.node, blocks: 1 }),
+        Action::Traffic => Outcome::Send(UserCommand::ToggleTraffic),
+        Action::Dismiss => Outcome::Send(UserCommand::Dismiss(ui.node)),
+        Action::Pay => {
+            let peer = view.selected_peer(ui).and_then(PeerRow::connected);
+            Outcome::Prompt(payment::form(ui, peer))
+        }
+        _ => Outcome::Nothing,
+    }
+}
+
+/// Replaces what the user has typed for an address by the one that it stands for, if the dashboard knows it.
+pub(crate) fn with_known_address(mut command: UserCommand, ui: &UiState) -> UserCommand {
+    if let UserCommand::Connect { address, .. } | UserCommand::Forget { address, .. } = &mut command
+        && let Some(known) = find_address(address, ui)
+    {
+        *address = known;
+    }
+    command
+}
+
+/// Tells the run when the user opens or leaves the messages on a link.
+#[derive(Default)]
+pub(crate) struct Listener {
+    /// The node and the peer that the run was last asked for.
+    link: Option<(u32, String)>,
+}
+
+impl Listener {
+    pub(crate) fn update(&mut self, ui: &UiState) -> Option<UserCommand> {
+        let link = ui.listening.as_ref().map(|link| (link.node, link.peer.clone()));
+        // A recording has all that it will ever have.
+        if link == self.link || ui.snapshot.recording.is_some() {
+            return None;
+        }
+
+        self.link.clone_from(&link);
+        Some(UserCommand::Listen(link))
+    }
+}

@@ -1,0 +1,31 @@
+//! The order and the columns of the open view's table.
+
+use super::pages::Pages;
+use crate::input::outcome::Outcome;
+use crate::input::popup::PopUp;
+use crate::keys::Action;
+use crate::state::UiState;
+use crate::view_id::ViewId;
+
+pub(crate) fn perform(action: Action, pages: &mut Pages, ui: &mut UiState) -> Outcome {
+    // The columns of a diagram are its nodes, which it chooses itself.
+    if pages.current() == ViewId::Messages && ui.shows_diagram() {
+        return pages.view(ui).perform(action, ui);
+    }
+    let Some(table) = pages.view(ui).table(ui) else {
+        return Outcome::rejected("this view has no table with columns to choose");
+    };
+
+    match action {
+        Action::Sort => {
+            table.sort_by_next();
+            table.explanation().map_or(Outcome::Nothing, Outcome::Done)
+        }
+        Action::Reverse => {
+            table.reversed = !table.reversed;
+            Outcome::Nothing
+        }
+        Action::Columns => Outcome::Prompt(PopUp::columns(table)),
+        _ => Outcome::Nothing,
+    }
+}

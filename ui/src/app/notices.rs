@@ -1,0 +1,116 @@
+//! What the dashboard says for a while: its answer to a key, the run's notice, the meaning of the selection, and the description.
+//!
+//! Their time is counted in snapshots, of which there are four a second, regardless of the run's speed.
+
+use crate::state::UiState;
+use rumormill_scenario::state::model::{Snapshot, UserCommand};
+
+/// For a notice and for the meaning of the selection: six seconds.
+const NOTICE_SNAPSHOTS: u8 = 24;
+/// For the description of the run, or until a key is pressed: 12 seconds, enough to read three lines.
+const INTRODUCTION_SNAPSHOTS: u8 = 48;
+/// For a description that the user has asked for. It ends like an introduction.
+const REQUESTED_SNAPSHOTS: u8 = u8::MAX;
+
+/// Why the description of the run is shown.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Description {
+    Introduction,
+    Requested,
+}
+
+#[derive(Default)]
+pub(super) struct Notices {
+    /// What the last key did, or why it had no effect.
+    pub message: Option<String>,
+    /// The user has changed the run, and has not seen the result yet.
+    awaits_notice: bool,
+    notice_left: u8,
+    description_left: u8,
+    explanation_left: u8,
+}
+
+impl Notices {
+    /// Counts a snapshot that is about to replace the one in `ui`.
+    pub(super) fn age(&mut self, ui: &UiState, next: &Snapshot) {
+        if next.notice == ui.snapshot.notice {
+            self.notice_left = self.notice_left.saturating_sub(1);
+        } else {
+            // On a stage, the notes tell of the story's faults.
+            let is_wanted = std::mem::take(&mut self.awaits_notice) || ui.stage().is_none();
+            self.notice_left = if is_wanted { NOTICE_SNAPSHOTS } else { 0 };
+        }
+
+        if next.about == ui.snapshot.about {
+            self.description_left = self.description_left.saturating_sub(1);
+        } else {
+            self.description_left = INTRODUCTION_SNAPSHOTS;
+        }
+
+        self.explanation_left = self.explanation_left.saturating_sub(1);
+    }
+
+    /// Any key ends the message and the description.
+    pub(super) fn dismiss(&mut self) {
+        self.message = None;
+        self.description_left = 0;
+    }
+
+    /// Shows a message, and neither the notice nor the description.
+    pub(super) fn replace_all(&mut self, message: String) {
+        self.message = Some(message);
+        self.notice_left = 0;
+        self.description_left = 0;
+    }
+
+    /// An earlier notice must not come back after a message.
+    pub(super) const fn prefer_message(&mut self) {
+        if self.message.is_some() {
+            self.notice_left = 0;
+        }
+    }
+
+    /// The run answers a command with a notice, unless that only concerns its pace.
+    pub(super) const fn await_result(&mut self, command: &UserCommand) {
+        self.awaits_notice = !matches!(command, UserCommand::TogglePause | UserCommand::Speed(_) | UserCommand::Slide(_));
+    }
+
+    pub(super) fn confirm_copy(&mut self, copied: Option<&str>) {
+        self.message = Some(match copied {
+            Some(text) if text.lines().count() > 1 => format!("copied {} lines", text.lines().count()),
+            Some(text) => format!("copied {text}"),
+            None => "nothing is selected".to_owned(),
+        });
+    }
+
+    /// The message, or else the notice of the run.
+    pub(super) fn line<'a>(&'a self, snapshot: &'a Snapshot) -> Option<&'a str> {
+        match (&self.message, &snapshot.notice) {
+            (Some(message), _) => Some(message),
+            (None, Some((_, notice))) if self.notice_left > 0 => Some(notice),
+            (None, _) => None,
+        }
+    }
+
+    pub(super) const fn describe(&mut self) {
+        self.description_left = REQUESTED_SNAPSHOTS;
+    }
+
+    /// A story or a stage introduces its run itself, so the description then appears only on request.
+    pub(super) fn description(&self, ui: &UiState) -> Option<Description> {
+        if self.description_left > INTRODUCTION_SNAPSHOTS {
+            return Some(Description::Requested);
+        }
+
+        let introduces_itself = !ui.snapshot.story.is_empty() || ui.stage().is_some();
+        (self.description_left > 0 && !introduces_itself).then_some(Description::Introduction)
+    }
+
+    pub(super) const fn explain_selection(&mut self) {
+        self.explanation_left = NOTICE_SNAPSHOTS;
+    }
+
+    pub(super) const fn explains_selection(&self) -> bool {
+        self.explanation_left > 0
+    }
+}
