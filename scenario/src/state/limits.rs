@@ -46,8 +46,12 @@ pub const TRAFFIC_SAMPLES: usize = 120;
 pub(super) const PEER_TRAFFIC_SAMPLES: usize = 12;
 /// Recent events: those about connections, and the others. The limits are separate, so that restless peers do not displace a ban.
 pub(super) const RECENT_EVENTS: [usize; 2] = [48, 96];
-/// Entries of a node's journal: about its runs, about its connections, and the others.
-pub(super) const JOURNAL: [usize; 3] = [48, 48, 64];
+/// Entries of a node's journal about its runs.
+pub(super) const JOURNAL_RUNS: usize = 48;
+/// The same about its connections.
+pub(super) const JOURNAL_CONNECTIONS: usize = 48;
+/// The same about anything else.
+pub(super) const JOURNAL_OTHERS: usize = 64;
 /// How much two reports of one moment can differ, because the clock of a watched node is measured anew.
 pub(super) const CLOCK_TOLERANCE: Duration = Duration::from_secs(2);
 /// How long after the beginning of an outage a watcher notices it at the latest.

@@ -1,6 +1,6 @@
 //! Totals stay exact beyond the limits of the lists.
 
-use super::limits::{BANS, JOURNAL, MAIN_BLOCKS, MAX_HOPS, PAYMENTS, REORGS, REPUTATION_CHANGES, TREE_HEIGHTS, WARNINGS};
+use super::limits::{BANS, JOURNAL_RUNS, MAIN_BLOCKS, MAX_HOPS, PAYMENTS, REORGS, REPUTATION_CHANGES, TREE_HEIGHTS, WARNINGS};
 use super::model::{ChainId, Direction, PaymentStatus, RelayKind, RunKind, Snapshot, Transfer, total_blocks, total_work};
 use crate::testing::run::{Run, block, id, transaction};
 use rumormill_node::chain::Hash256;
@@ -139,7 +139,7 @@ fn lost_reputation_is_added_up_beyond_its_list() {
 
 #[test]
 fn restarts_are_counted_beyond_the_journal() {
-    let count = JOURNAL[0] as u64;
+    let count = JOURNAL_RUNS as u64;
     let mut run = Run::of_kind(RunKind::Watch, &["alice"], 1_700_000_000);
     for restart in 0..=count {
         run.started(restart * 10_000, 0, 0);

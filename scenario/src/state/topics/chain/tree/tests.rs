@@ -1,4 +1,5 @@
 use super::*;
+use crate::state::limits::TREE_HEIGHTS;
 use crate::testing::run::{Run, block};
 use BlockPlace::{Branch, Shared, Stale};
 

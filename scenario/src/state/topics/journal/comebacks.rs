@@ -1,0 +1,55 @@
+//! Finds the absence that an incident ends: that of the node before a start, or that of a peer before its arrival.
+
+use super::{Journal, ends_run};
+use crate::state::records::{Happening, Incident};
+use rumormill_node::chain::NodeId;
+use std::time::Duration;
+
+/// What came before the start of a node, or before the arrival of a peer.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Comeback {
+    /// No absence that is known.
+    None,
+    After(Duration),
+    /// Another node ran in its place, for example because its data has been deleted since.
+    NewIdentity,
+}
+
+impl Journal {
+    pub(crate) fn with_comebacks(&self) -> impl Iterator<Item = (&Incident, Comeback)> {
+        self.incidents.iter().enumerate().map(|(position, incident)| (incident, self.comeback(position)))
+    }
+
+    fn comeback(&self, position: usize) -> Comeback {
+        let earlier = &self.incidents[..position];
+        let incident = &self.incidents[position];
+        let absence = match &incident.what {
+            Happening::Started if self.has_new_identity(incident.at) => return Comeback::NewIdentity,
+            Happening::Started => end_of_last_run(earlier),
+            Happening::Joined { peer } => departure(earlier, peer.id),
+            _ => None,
+        };
+        absence.map_or(Comeback::None, |began| Comeback::After(incident.at.since(began.at)))
+    }
+}
+
+/// The first report of the last run's end.
+fn end_of_last_run(incidents: &[Incident]) -> Option<&Incident> {
+    match incidents.iter().rposition(|known| known.what == Happening::Started) {
+        Some(start) => incidents[start..].iter().find(|known| ends_run(&known.what)),
+        // A node that was down when its watcher began may never have run.
+        None => incidents.iter().find(|known| ends_run(&known.what) && !matches!(known.what, Happening::Down { .. })),
+    }
+}
+
+/// The last departure of a peer, unless it has joined since.
+fn departure(incidents: &[Incident], id: NodeId) -> Option<&Incident> {
+    for incident in incidents.iter().rev() {
+        match &incident.what {
+            Happening::Left { peer, .. } if peer.id == id => return Some(incident),
+            Happening::Joined { peer } if peer.id == id => return None,
+            _ => {}
+        }
+    }
+    None
+}

@@ -1,0 +1,81 @@
+//! Reconciles what a watcher has seen with what the node knows.
+//!
+//! A watcher can only guess why a node doesn't answer. So when it gets the node's own journal, that replaces its incidents, except:
+//!
+//! | What the watcher has seen | Why it stays |
+//! |---|---|
+//! | Anything from before that journal begins | The node has forgotten it, or has no data directory |
+//! | A silence for which the node knows no cause | The cause was the network |
+//! | That a start had a new identity | The node cannot know that another one ran in its place |
+//!
+//! Their clocks differ, so times within [`CLOCK_TOLERANCE`] are the same.
+
+use super::{Journal, about_runs, ends_run, last_about_runs, starts};
+use crate::state::limits::{CLOCK_TOLERANCE, JOURNAL_RUNS, NOTICED_WITHIN};
+use crate::state::records::{Happening, Incident};
+use crate::state::topics::bounded::push_bounded;
+use rumormill_node::proto::Time;
+use std::time::Duration;
+
+impl Journal {
+    /// Replaces what the watcher has seen with the node's own journal.
+    pub(crate) fn adopt(&mut self, own: Vec<Incident>) {
+        let Some(first) = own.iter().map(|incident| incident.at).min() else { return };
+        self.count_missed_restarts(&own);
+
+        self.incidents.retain(|seen| match seen.what {
+            Happening::Silent { time } => !explains_silence(&own, seen.at, time.unwrap_or_default()),
+            _ => is_before(seen, first),
+        });
+        for incident in own {
+            self.add(incident);
+        }
+    }
+
+    /// Whether it has an incident already, which a node tells again to a watcher that returns.
+    pub(crate) fn contains(&self, incident: &Incident) -> bool {
+        self.incidents.iter().any(|known| known.what == incident.what && distance(known.at, incident.at) < CLOCK_TOLERANCE)
+    }
+
+    /// The node answers its watcher again. Unless it has started in between, it was running all the time.
+    pub(crate) fn note_answer(&mut self, now: Time) {
+        if let Some(last) = last_about_runs(&mut self.incidents)
+            && matches!(last.what, Happening::Down { .. } | Happening::Silent { time: None })
+        {
+            last.what = Happening::Silent { time: Some(now.since(last.at)) };
+        }
+    }
+
+    /// The start that is observed next is that of another node in the same place.
+    pub(crate) fn note_new_identity(&mut self, at: Time) {
+        push_bounded(&mut self.new_identities, at, JOURNAL_RUNS);
+    }
+
+    /// A new identity belongs to the start that is closest to the time at which the watcher saw it.
+    pub(super) fn has_new_identity(&self, start: Time) -> bool {
+        self.new_identities
+            .iter()
+            .any(|seen| distance(start, *seen) < CLOCK_TOLERANCE && self.closest_start(*seen) == Some(start))
+    }
+
+    fn closest_start(&self, at: Time) -> Option<Time> {
+        starts(&self.incidents).min_by_key(|start| distance(*start, at))
+    }
+}
+
+/// Whether a node's own journal has an end or an interruption during a silence, or just before the watcher noticed that.
+fn explains_silence(own: &[Incident], from: Time, length: Duration) -> bool {
+    let mut outages = about_runs(own).filter(|incident| incident.what != Happening::Started);
+    outages.any(|outage| from <= outage.at + NOTICED_WITHIN && outage.at <= from + length)
+}
+
+/// Whether a watcher saw something before a node's own journal begins. A restart can be quicker than the tolerance, so the end of a
+/// run gets none.
+fn is_before(seen: &Incident, first: Time) -> bool {
+    let tolerance = if ends_run(&seen.what) { Duration::ZERO } else { CLOCK_TOLERANCE };
+    seen.at + tolerance < first
+}
+
+const fn distance(one: Time, other: Time) -> Duration {
+    Duration::from_micros(one.0.abs_diff(other.0))
+}
