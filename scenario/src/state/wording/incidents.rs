@@ -10,7 +10,8 @@ use crate::state::topics::time::RunTime;
 use crate::values::format::coins;
 use rumormill_node::proto::{BanReason, DisconnectReason, Event, host_name};
 
-/// What an event of a node means, before it changes the fold.
+/// What an event of a node means; `None` unless it is an incident. The fold must not have its effect yet, or a connection that it
+/// closes would be gone.
 pub(crate) fn happening(setting: Setting<'_>, at: RunTime, index: u32, event: &Event) -> Option<Happening> {
     let Setting { fold, is_cluster, .. } = setting;
     let node = fold.nodes.get(&index)?;
@@ -69,6 +70,7 @@ pub(crate) fn happening(setting: Setting<'_>, at: RunTime, index: u32, event: &E
                 text: format!("a payment of {} from {from} to {to}", coins(transfer.amount)),
             })
         }
+        // Its sentence names no connection.
         Event::DoubleSpend { .. } => Some(Happening::Attacked { text: describe(event, names, &|_| String::new()) }),
         _ => None,
     }

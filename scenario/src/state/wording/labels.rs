@@ -1,4 +1,4 @@
-//! The level and the description of each event.
+//! The level and the sentence of each event, for log lines. Neither depends on earlier events, except for names.
 
 use crate::state::diagnosis::payment_status::describe_payment;
 use crate::state::model::LogLevel;
@@ -14,7 +14,7 @@ use serde_json::Value;
 use std::time::Duration;
 
 /// Level and topic of an event's log line; `None` for events that are only drawn. `sync_target` is the height up to which the node
-/// synchronizes.
+/// synchronizes, or 0: blocks far below it get a lower level than new ones.
 #[allow(unreachable_patterns, reason = "for events that are not listed yet")]
 pub fn level(event: &Event, sync_target: u64) -> Option<(LogLevel, &'static str)> {
     use LogLevel::{Debug, Info, Trace, Warn};
@@ -74,6 +74,11 @@ pub fn level(event: &Event, sync_target: u64) -> Option<(LogLevel, &'static str)
     })
 }
 
+/// The level of an event of a node that is not synchronizing.
+pub(super) fn usual_level(event: &Event) -> Option<LogLevel> {
+    level(event, 0).map(|(level, _)| level)
+}
+
 fn payment_level(status: &PaymentStatus, is_kept: bool, is_received: bool) -> LogLevel {
     match status {
         PaymentStatus::Reversed { .. } => LogLevel::Warn,
@@ -87,7 +92,6 @@ fn payment_level(status: &PaymentStatus, is_kept: bool, is_received: bool) -> Lo
 
 /// Describes an event without the name of its node; empty for events without a [`level`]. `peer_name` returns the name of a
 /// connection's peer.
-#[allow(unreachable_patterns, reason = "for events without a sentence of their own")]
 pub fn describe(event: &Event, names: &Names, peer_name: &dyn Fn(ConnectionId) -> String) -> String {
     let in_stream = |stream: u8| if names.has_streams || stream > 0 { format!(", stream {stream}") } else { String::new() };
     let text = match event {
@@ -183,15 +187,7 @@ pub fn describe(event: &Event, names: &Names, peer_name: &dyn Fn(ConnectionId) -
             format!("{} accepted block {height} ({})", peer_name(*connection), id.short())
         }
         Event::DoubleSpend { stage, victim, amount, secret, public, .. } => {
-            let (amount, victim, secret) =
-                (coins(*amount), names.account(victim), plural(*secret, "secret block", "secret blocks"));
-            match stage {
-                DoubleSpendStage::Paid => format!("pays {victim} {amount}, and has {secret} in which it keeps these coins"),
-                DoubleSpendStage::Published => {
-                    format!("publishes {secret} against {public}, to take {amount} back from {victim}")
-                }
-                DoubleSpendStage::GaveUp => format!("gives up with {secret} against {public}: {victim} keeps {amount}"),
-            }
+            describe_double_spend(*stage, &names.account(victim), *amount, *secret, *public)
         }
         Event::Custom { protocol, text } => format!("{protocol}: {}", names.replace_known_ids(&text.replace('\t', "    "))),
         Event::Agreed { protocol, key, value } => {
@@ -209,21 +205,9 @@ pub fn describe(event: &Event, names: &Names, peer_name: &dyn Fn(ConnectionId) -
         Event::MiningChanged { tries_per_second: Some(tries) } => format!("mining at {tries} hashes per second"),
         Event::MiningChanged { tries_per_second: None } => "stopped mining".to_owned(),
         Event::ChainStalled { .. } => "no new block for much longer than the block time".to_owned(),
-        Event::Sync { phase, height, headers, target, from, .. } => match phase {
-            SyncPhase::Idle => "sync: waiting for peers".to_owned(),
-            SyncPhase::Discovering => "sync: looking for a longer chain".to_owned(),
-            SyncPhase::Headers => {
-                let from = from.map_or_else(String::new, |from| format!(" from {}", peer_name(from)));
-                // How many there are is unknown until the first ones arrive.
-                let progress = if target > height { format!(" {headers} of {target}") } else { String::new() };
-                format!("sync: headers{progress}{from}")
-            }
-            SyncPhase::State => format!("sync: state at block {target}"),
-            SyncPhase::Blocks => format!("sync: blocks {height} of {target}"),
-            SyncPhase::Validating => format!("sync: validating {height} of {target}"),
-            SyncPhase::Synced => format!("sync: at the tip, height {height}"),
-            SyncPhase::Paused => format!("sync: paused at block {height} of {target}"),
-        },
+        Event::Sync { phase, height, headers, target, from, .. } => {
+            format!("sync: {}", describe_sync(*phase, *height, *headers, *target, from.map(peer_name)))
+        }
         Event::Statistics { blocks, transactions, balance, peers, mempool, unstored } => format!(
             "{}, {}, balance {}, {}, {mempool} in the mempool{}",
             plural(*blocks, "block", "blocks"),
@@ -234,22 +218,41 @@ pub fn describe(event: &Event, names: &Names, peer_name: &dyn Fn(ConnectionId) -
         ),
         Event::Warning { text } => text.clone(),
         Event::Stopped => "stopped".to_owned(),
-        Event::StoredBlocks { .. }
-        | Event::Transfers { .. }
-        | Event::Relayed { .. }
-        | Event::Balances { .. }
-        | Event::AddressBook { .. }
-        | Event::PeerTip { .. }
-        | Event::NextBlock { .. }
-        | Event::PeerMessages { .. }
-        | Event::Downloads { .. }
-        | Event::TrafficStats { .. }
-        | Event::Outbox { .. }
-        | Event::Loss { .. } => String::new(),
+        _ if usual_level(event).is_none() => String::new(),
         _ => values(event),
     };
     // User agents and reasons can come from untrusted peers.
     sanitize(&text)
+}
+
+/// `secret` and `public` are the lengths of the two branches.
+fn describe_double_spend(stage: DoubleSpendStage, victim: &str, amount: u64, secret: u64, public: u64) -> String {
+    let amount = coins(amount);
+    let secret = plural(secret, "secret block", "secret blocks");
+    match stage {
+        DoubleSpendStage::Paid => format!("pays {victim} {amount}, and has {secret} in which it keeps these coins"),
+        DoubleSpendStage::Published => format!("publishes {secret} against {public}, to take {amount} back from {victim}"),
+        DoubleSpendStage::GaveUp => format!("gives up with {secret} against {public}: {victim} keeps {amount}"),
+    }
+}
+
+/// `source` is the peer that sends the headers.
+fn describe_sync(phase: SyncPhase, height: u64, headers: u64, target: u64, source: Option<String>) -> String {
+    match phase {
+        SyncPhase::Idle => "waiting for peers".to_owned(),
+        SyncPhase::Discovering => "looking for a longer chain".to_owned(),
+        SyncPhase::Headers => {
+            let from = source.map_or_else(String::new, |source| format!(" from {source}"));
+            // How many there are is unknown until the first ones arrive.
+            let progress = if target > height { format!(" {headers} of {target}") } else { String::new() };
+            format!("headers{progress}{from}")
+        }
+        SyncPhase::State => format!("state at block {target}"),
+        SyncPhase::Blocks => format!("blocks {height} of {target}"),
+        SyncPhase::Validating => format!("validating {height} of {target}"),
+        SyncPhase::Synced => format!("at the tip, height {height}"),
+        SyncPhase::Paused => format!("paused at block {height} of {target}"),
+    }
 }
 
 fn describe_step(step: &MessageStep, names: &Names) -> Option<String> {

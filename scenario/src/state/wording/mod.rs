@@ -1,6 +1,13 @@
 //! Puts events into words: log lines, incidents and their sentences, notes in the feed, and the output of a run without a dashboard.
 //!
 //! It reads the fold, and never changes it. What it writes is for people, and no code parses it back.
+//!
+//! An event can become a sentence in two ways:
+//!
+//! | Sentence | Steps |
+//! |---|---|
+//! | A log line, for most events | `labels` gives its level and its words. `event_lines` prints these for a run without a dashboard |
+//! | An entry in the list of events, for the few that matter later | `incidents` picks it out, and `echoes` drops what the other end of a link has already reported. `recent_events` groups incidents into rows and words them, and `feed` adds some among the relayed messages |
 
 mod echoes;
 mod event_lines;

@@ -29,22 +29,23 @@
 //!
 //! The output of a preset begins with its title and description (JSON: `"event":"preset"` with `title` and `about`).
 
-use super::labels::{describe, level};
-use super::sync_line::SyncLine;
+mod json;
+mod syncs;
+
+use super::labels::{describe, usual_level};
 use crate::preset::Scene;
-use crate::state::limits::{HISTORY_BLOCKS, PROGRESS_INTERVAL};
 use crate::state::model::{FailureKind, LogLevel};
 use crate::state::records::{EventQueue, FAULTS, Record, RunEvent, RunInfo};
 use crate::state::topics::names::Names;
-use crate::state::topics::sync::{Progress, is_history};
-use crate::state::topics::time::RunTime;
+use json::{json_control, json_line};
 use rumormill_node::chain::NodeId;
-use rumormill_node::proto::{ConnectionId, Event, NodeEvent, SyncPhase, Time};
+use rumormill_node::proto::{ConnectionId, Event, NodeEvent, Time};
 use rumormill_node::util::{escape_unprintable, sanitize};
-use serde_json::{Value, json};
+use serde_json::json;
 use std::collections::BTreeMap;
 use std::io::{ErrorKind, Write};
 use std::time::{Duration, SystemTime};
+use syncs::{Syncs, elapsed};
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Format {
@@ -70,55 +71,18 @@ pub enum LineTime {
 
 /// The text line of an event without its time and without a line feed; `None` if the event is not printed up to this level.
 fn plain_line(event: &NodeEvent, names: &Names, peer_name: &dyn Fn(ConnectionId) -> String, highest: LogLevel) -> Option<String> {
-    let (mut level, _) = level(&event.event, 0)?;
-    if matches!(event.event, Event::Sync { .. } | Event::Connecting { .. }) {
-        level = LogLevel::Info;
-    }
+    let level = match event.event {
+        // Without a dashboard, nothing else shows that the node is busy.
+        Event::Sync { .. } | Event::Connecting { .. } => LogLevel::Info,
+        _ => usual_level(&event.event)?,
+    };
     if level > highest {
         return None;
     }
+
     let text = describe(&event.event, names, peer_name);
     let prefix = if matches!(event.event, Event::Warning { .. }) { "warning: " } else { "" };
     Some([&names.node(event.node), " ", prefix, &text].concat())
-}
-
-/// The JSON line of an event without a line feed; `None` if the event is not printed.
-fn json_line(event: &NodeEvent, names: &Names) -> Option<String> {
-    // Events that are only drawn have no level.
-    level(&event.event, 0)?;
-    use Event::{Mining, PeerHeight, ProtocolMessage, RequestSent, RoundTrip};
-    if let RoundTrip { .. } | PeerHeight { .. } | RequestSent { .. } | Mining { .. } | ProtocolMessage(_) = event.event {
-        return None;
-    }
-    let Ok(Value::Object(mut fields)) = serde_json::to_value(&event.event) else { return None };
-    let (at, node) = (json_time(event.at), names.node(event.node));
-    let mut line = json!({ "at": at, "node": node, "event": fields.remove("event")? });
-    let reason = event.event.reason().map(|reason| Value::from(reason.to_string()));
-    if names.has_streams && matches!(event.event, Event::BlockMined { .. } | Event::BlockReceived { .. }) {
-        // Events leave out the first one.
-        fields.entry("stream").or_insert(0.into());
-    }
-    fields.sort_keys();
-    for (name, value) in fields {
-        match (&reason, to_milliseconds(&value)) {
-            (Some(reason), _) if name == "reason" => line[name] = reason.clone(),
-            (_, Some(time)) => line[format!("{name}_ms")] = time,
-            (_, None) => line[name] = value,
-        }
-    }
-    Some(line.to_string())
-}
-
-/// The time of an event for measurements.
-fn elapsed(at: Time) -> RunTime {
-    RunTime::new(at.since(Time(0)))
-}
-
-/// Converts a duration as serialized by serde.
-fn to_milliseconds(value: &Value) -> Option<Value> {
-    let (seconds, nanos) = (value.get("secs")?.as_u64()?, value.get("nanos")?.as_u64()?);
-    let micros = seconds.saturating_mul(1_000_000).saturating_add(nanos / 1_000);
-    Some(if micros.is_multiple_of(1_000) { Value::from(micros / 1_000) } else { Value::from(micros as f64 / 1_000.0) })
 }
 
 /// Whether plain lines up to this level depend on an event.
@@ -134,7 +98,7 @@ pub fn affects_lines(event: &Event, highest: LogLevel) -> bool {
             | NewPeer { .. }
             | Started { .. }
             | Sync { .. }
-    ) || level(event, 0).is_some_and(|(level, _)| level <= highest)
+    ) || usual_level(event).is_some_and(|level| level <= highest)
 }
 
 fn json_time(at: Time) -> String {
@@ -161,19 +125,11 @@ pub struct Lines<W> {
     names: Names,
     /// The peers of open connections.
     peers: BTreeMap<(u32, ConnectionId), NodeId>,
-    syncs: BTreeMap<u32, SyncProgress>,
+    syncs: Syncs,
     /// Columns of the terminal, if the progress of a synchronization is drawn as a bar.
     bar_columns: Option<usize>,
     /// The node whose bar is in the last line.
     bar: Option<u32>,
-}
-
-/// The last printed progress of a node's synchronization.
-struct SyncProgress {
-    phase: SyncPhase,
-    target: u64,
-    printed: Time,
-    progress: Progress,
 }
 
 impl<W: Write> Lines<W> {
@@ -186,7 +142,7 @@ impl<W: Write> Lines<W> {
             time: Default::default(),
             names,
             peers: BTreeMap::new(),
-            syncs: BTreeMap::new(),
+            syncs: Syncs::default(),
             bar_columns: None,
             bar: None,
         }
@@ -234,91 +190,86 @@ impl<W: Write> Lines<W> {
 
     /// Prints an event, unless it is omitted.
     pub fn write(&mut self, event: &NodeEvent) -> std::io::Result<()> {
-        let is_printed = self.update(event);
-        if let Some(columns) = self.bar_columns.filter(|_| self.prints(LogLevel::Info))
-            && let Some(status) = self.sync_line(event)
-        {
-            let bar = status.bar(&self.names.node(event.node), elapsed(event.at), columns);
+        self.learn(event);
+        if let Some(bar) = self.bar_of(event) {
             return self.draw_bar(event.node, &bar);
         }
-        let line = match self.format {
-            _ if !is_printed => None,
-            Format::Json => json_line(event, &self.names),
-            Format::Plain => {
-                let peer_name = |connection: ConnectionId| match self.peers.get(&(event.node, connection)) {
-                    Some(peer) => self.names.peer(peer),
-                    None => format!("connection {}", connection.0),
-                };
-                plain_line(event, &self.names, &peer_name, self.level).map(|line| {
-                    let at = self.plain_time(event.at);
-                    match self.sync_line(event).map(|status| status.details(elapsed(event.at))) {
-                        Some(details) => format!("{at} {line} ({details})"),
-                        None => [at, line].join(" "),
-                    }
-                })
-            }
-        };
-        if let Event::Disconnected { connection, .. } = &event.event {
-            self.peers.remove(&(event.node, *connection));
+        if self.syncs.hides(event) {
+            return Ok(());
         }
+
+        let line = match self.format {
+            Format::Plain => self.event_text(event),
+            Format::Json => json_line(event, &self.names),
+        };
         line.map_or(Ok(()), |line| self.print(&line))
+    }
+
+    /// The bar that is drawn in place of an event's line.
+    fn bar_of(&self, event: &NodeEvent) -> Option<String> {
+        let columns = self.bar_columns?;
+        if !self.prints(LogLevel::Info) {
+            return None;
+        }
+        let progress = self.syncs.line(event)?;
+        Some(progress.bar(&self.names.node(event.node), elapsed(event.at), columns))
+    }
+
+    /// The text line of an event without a line feed; `None` if it is not printed.
+    fn event_text(&self, event: &NodeEvent) -> Option<String> {
+        let peer_name = |connection| self.peer_name(event.node, connection);
+        let line = plain_line(event, &self.names, &peer_name, self.level)?;
+        let at = self.plain_time(event.at);
+        Some(match self.syncs.line(event) {
+            Some(progress) => format!("{at} {line} ({})", progress.details(elapsed(event.at))),
+            None => [at, line].join(" "),
+        })
+    }
+
+    fn peer_name(&self, node: u32, connection: ConnectionId) -> String {
+        match self.peers.get(&(node, connection)) {
+            Some(peer) => self.names.peer(peer),
+            None => format!("connection {}", connection.0),
+        }
     }
 
     /// Takes new names of nodes, and prints notes, faults, failures, and that a node is down.
     fn control(&mut self, at: Time, control: &RunEvent) -> std::io::Result<()> {
-        let at = if self.format == Format::Json { json_time(at) } else { self.plain_time(at) };
         match control {
             RunEvent::Named { node, name } => self.names.set_name(*node, name),
             RunEvent::PeerNames { names } => self.names.set_peers(names),
-            RunEvent::Down { node, reason } if self.prints(LogLevel::Warn) => {
-                let node = self.names.node(*node).into_owned();
-                return self.print(&match self.format {
-                    Format::Json => json!({ "at": at, "node": node, "event": "down", "reason": reason }).to_string(),
-                    Format::Plain => format!("{at} {node} is down: {reason}"),
-                });
-            }
-            RunEvent::Silent { node, reason } if self.prints(LogLevel::Warn) => {
-                let node = self.names.node(*node).into_owned();
-                return self.print(&match self.format {
-                    // Scripts know this as a node that is down.
-                    Format::Json => {
-                        json!({ "at": at, "node": node, "event": "down", "reason": reason, "silent": true }).to_string()
-                    }
-                    Format::Plain => format!("{at} {node} is down or does not answer: {reason}"),
-                });
-            }
-            RunEvent::Log { target, text, .. }
-                if target == FAULTS && self.format == Format::Plain && self.prints(LogLevel::Warn) =>
-            {
-                return self.print(&format!("{at} {}", sanitize(text)));
-            }
-            // An error has the line of its event.
-            RunEvent::Failure { failure } if !matches!(failure.kind, FailureKind::Error(_)) => {
-                return self.print(&match self.format {
-                    Format::Json => json!({ "at": at, "event": "failure", "text": failure.text }).to_string(),
-                    Format::Plain => format!("{at} the run has failed: {}", sanitize(&failure.text)),
-                });
-            }
-            RunEvent::Scene(Scene { note: Some(note), .. }) if self.prints(LogLevel::Info) => {
-                return self.print(&match self.format {
-                    Format::Json => json!({ "at": at, "event": "note", "text": note }).to_string(),
-                    Format::Plain => format!("{at} {}", sanitize(note)),
-                });
-            }
             _ => {}
         }
-        Ok(())
+
+        let line = match self.format {
+            Format::Plain => self.control_text(at, control),
+            Format::Json => json_control(at, control, &self.names),
+        };
+        line.map_or(Ok(()), |line| self.print(&line))
+    }
+
+    /// The text line of a control without a line feed; `None` if it is not printed.
+    fn control_text(&self, at: Time, control: &RunEvent) -> Option<String> {
+        let (level, sentence) = match control {
+            RunEvent::Down { node, reason } => (LogLevel::Warn, format!("{} is down: {reason}", self.names.node(*node))),
+            RunEvent::Silent { node, reason } => {
+                (LogLevel::Warn, format!("{} is down or does not answer: {reason}", self.names.node(*node)))
+            }
+            RunEvent::Log { target, text, .. } if target == FAULTS => (LogLevel::Warn, sanitize(text)),
+            // An error has the line of its event.
+            RunEvent::Failure { failure } if !matches!(failure.kind, FailureKind::Error(_)) => {
+                (LogLevel::Error, format!("the run has failed: {}", sanitize(&failure.text)))
+            }
+            RunEvent::Scene(Scene { note: Some(note), .. }) => (LogLevel::Info, sanitize(note)),
+            _ => return None,
+        };
+        self.prints(level).then(|| format!("{} {sentence}", self.plain_time(at)))
     }
 
     /// Takes what later lines need from an event or a control that is not printed.
     pub fn skip(&mut self, line: &Record) {
         match line {
-            Record::Event(event) => {
-                self.update(event);
-                if let Event::Disconnected { connection, .. } = &event.event {
-                    self.peers.remove(&(event.node, *connection));
-                }
-            }
+            Record::Event(event) => self.learn(event),
             Record::Control { control: RunEvent::Named { node, name }, .. } => self.names.set_name(*node, name),
             Record::Control { .. } => {}
         }
@@ -372,23 +323,15 @@ impl<W: Write> Lines<W> {
         self.check(result)
     }
 
-    /// The progress that an event reports.
-    fn sync_line(&self, event: &NodeEvent) -> Option<SyncLine<'_>> {
-        let Event::Sync { phase, height, headers, target, state, .. } = event.event else { return None };
-        let progress = &self.syncs.get(&event.node)?.progress;
-        let is_active = matches!(phase, SyncPhase::Headers | SyncPhase::State | SyncPhase::Blocks | SyncPhase::Validating);
-        // A new block is not worth a bar.
-        let is_long = target.saturating_sub(height) > HISTORY_BLOCKS;
-        (is_active && is_long).then_some(SyncLine { phase, height, headers, target, state, progress })
-    }
-
     fn check(&mut self, result: std::io::Result<()>) -> std::io::Result<()> {
         self.is_closed |= result.as_ref().is_err_and(|error| error.kind() == ErrorKind::BrokenPipe);
         if self.is_closed { Ok(()) } else { result }
     }
 
-    /// Updates names and progress. Returns whether the event is printed.
-    fn update(&mut self, event: &NodeEvent) -> bool {
+    /// Takes the names and the progress that an event reports.
+    fn learn(&mut self, event: &NodeEvent) {
+        self.syncs.update(event);
+
         let node = event.node;
         match &event.event {
             Event::Started { id, .. } => {
@@ -396,7 +339,6 @@ impl<W: Write> Lines<W> {
                 if self.format == Format::Plain {
                     self.names.name_by_id(node, *id);
                 }
-                self.syncs.remove(&node);
                 self.peers.retain(|(of, _), _| *of != node);
             }
             Event::Listening { address } if self.format == Format::Plain => {
@@ -405,36 +347,15 @@ impl<W: Write> Lines<W> {
             Event::Connected { connection, peer, .. } => {
                 self.peers.insert((node, *connection), *peer);
             }
+            Event::Disconnected { connection, .. } => {
+                self.peers.remove(&(node, *connection));
+            }
             Event::NewPeer { peer, agent, address, .. } => {
                 self.names.learn(*peer, agent, *address);
             }
-            Event::BlockReceived { height, .. } => {
-                let is_new = |sync: &SyncProgress| sync.phase == SyncPhase::Synced || !is_history(*height, sync.target);
-                return self.syncs.get(&node).is_none_or(is_new);
-            }
-            Event::Sync { phase, height, target, .. } => {
-                let is_same = |before| before == *phase || (is_downloading(before) && is_downloading(*phase));
-                let before = self.syncs.get(&node).filter(|sync| is_same(sync.phase));
-                let is_due = before.is_none_or(|sync| {
-                    !matches!(phase, SyncPhase::Idle | SyncPhase::Synced) && event.at.since(sync.printed) >= PROGRESS_INTERVAL
-                });
-                let printed = before.filter(|_| !is_due).map_or(event.at, |sync| sync.printed);
-                let now = elapsed(event.at);
-                let earlier = self.syncs.remove(&node).filter(|sync| !matches!(sync.phase, SyncPhase::Idle | SyncPhase::Synced));
-                let mut progress = earlier.map_or_else(|| Progress::new(now, *height), |sync| sync.progress);
-                progress.update(now, *height);
-                self.syncs.insert(node, SyncProgress { phase: *phase, target: *target, printed, progress });
-                return is_due;
-            }
             _ => {}
         }
-        true
     }
-}
-
-/// Blocks are downloaded and validated in turn.
-fn is_downloading(phase: SyncPhase) -> bool {
-    matches!(phase, SyncPhase::Blocks | SyncPhase::Validating)
 }
 
 #[cfg(test)]

@@ -3,7 +3,7 @@ use crate::testing::run::{block, id, transaction};
 use rumormill_node::chain::{BlockError, PoolError};
 use rumormill_node::proto::{
     BanReason, Condition, Contribution, DialError, Direction, DisconnectReason, Misbehavior, PeerTraffic, ReputationReason,
-    Requested, SubmitError,
+    Requested, SubmitError, SyncPhase,
 };
 use std::io::Error;
 

@@ -1,0 +1,95 @@
+//! Keeps a synchronization from flooding the output.
+//!
+//! - Its progress is printed when the phase changes, and every [`PROGRESS_INTERVAL`] while it is under way. Downloading and validating
+//!   blocks alternate, so they count as one phase.
+//! - The old blocks that it receives are not printed.
+
+use crate::state::limits::{HISTORY_BLOCKS, PROGRESS_INTERVAL};
+use crate::state::topics::sync::{Progress, is_history};
+use crate::state::topics::time::RunTime;
+use crate::state::wording::sync_line::SyncLine;
+use rumormill_node::proto::{Event, NodeEvent, SyncPhase, Time};
+use std::collections::BTreeMap;
+
+/// The last report of each node.
+#[derive(Default)]
+pub(super) struct Syncs(BTreeMap<u32, SyncReport>);
+
+struct SyncReport {
+    phase: SyncPhase,
+    target: u64,
+    progress: Progress,
+    is_printed: bool,
+    /// The time of the last report that was printed.
+    printed: Time,
+}
+
+impl SyncReport {
+    /// Whether the report after this one is printed.
+    fn is_next_due(&self, phase: SyncPhase, at: Time) -> bool {
+        let is_same_phase = self.phase == phase || is_downloading(self.phase) && is_downloading(phase);
+        !is_same_phase || is_under_way(phase) && at.since(self.printed) >= PROGRESS_INTERVAL
+    }
+}
+
+impl Syncs {
+    pub(super) fn update(&mut self, event: &NodeEvent) {
+        match event.event {
+            Event::Started { .. } => {
+                self.0.remove(&event.node);
+            }
+            Event::Sync { phase, height, target, .. } => self.add_report(event.node, event.at, phase, height, target),
+            _ => {}
+        }
+    }
+
+    fn add_report(&mut self, node: u32, at: Time, phase: SyncPhase, height: u64, target: u64) {
+        let now = elapsed(at);
+        let mut report = SyncReport { phase, target, progress: Progress::new(now, height), is_printed: true, printed: at };
+        if let Some(previous) = self.0.remove(&node) {
+            if !previous.is_next_due(phase, at) {
+                report.is_printed = false;
+                report.printed = previous.printed;
+            }
+            if is_under_way(previous.phase) {
+                report.progress = previous.progress;
+            }
+        }
+
+        report.progress.update(now, height);
+        self.0.insert(node, report);
+    }
+
+    /// Whether the event of the last update is left out.
+    pub(super) fn hides(&self, event: &NodeEvent) -> bool {
+        let Some(report) = self.0.get(&event.node) else { return false };
+        match event.event {
+            Event::Sync { .. } => !report.is_printed,
+            Event::BlockReceived { height, .. } => report.phase != SyncPhase::Synced && is_history(height, report.target),
+            _ => false,
+        }
+    }
+
+    /// The progress that the event of the last update reports.
+    pub(super) fn line(&self, event: &NodeEvent) -> Option<SyncLine<'_>> {
+        let Event::Sync { phase, height, headers, target, state, .. } = event.event else { return None };
+        let progress = &self.0.get(&event.node)?.progress;
+        let is_active = matches!(phase, SyncPhase::Headers | SyncPhase::State | SyncPhase::Blocks | SyncPhase::Validating);
+        // A new block is not worth a bar.
+        let is_long = target.saturating_sub(height) > HISTORY_BLOCKS;
+        (is_active && is_long).then_some(SyncLine { phase, height, headers, target, state, progress })
+    }
+}
+
+const fn is_under_way(phase: SyncPhase) -> bool {
+    !matches!(phase, SyncPhase::Idle | SyncPhase::Synced)
+}
+
+const fn is_downloading(phase: SyncPhase) -> bool {
+    matches!(phase, SyncPhase::Blocks | SyncPhase::Validating)
+}
+
+/// The time of an event for measurements.
+pub(super) fn elapsed(at: Time) -> RunTime {
+    RunTime::new(at.since(Time(0)))
+}
