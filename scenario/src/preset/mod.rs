@@ -3,64 +3,21 @@
 //! The format is a set of serde types, from which a JSON schema is derived. The reader checks a document against that schema
 //! before serde sees it, so that one run reports all mistakes with their lines. A [`Plan`] is what a run needs of a [`Preset`].
 
-mod adversaries;
 mod built_in;
-mod changes;
-mod checks;
-pub(crate) mod claim;
-mod document;
-mod double_spend;
-mod draw;
-mod engine;
-mod exhibits;
-pub(crate) mod expectation;
-mod fault;
-mod fault_rules;
-mod figure;
-mod file_format;
-mod fit;
+mod check;
+pub(crate) mod format;
 pub mod lessons;
-pub(crate) mod link_table;
-mod names;
-mod network;
-mod params;
+mod model;
 mod plan;
 mod read;
 pub mod renamed;
-pub(crate) mod schema;
-mod shared_keys;
-mod similar_names;
-mod stage;
-pub(crate) mod strategy;
-mod timeline;
-mod timeline_checks;
-pub(crate) mod traffic;
-mod trigger;
-mod tuning;
-pub(crate) mod variable;
-mod write;
 
-pub use adversaries::{Adversaries, AttackKind, NodeRole};
 pub use built_in::{BUILT_IN, DEMOS, SUMMARIES};
-pub use double_spend::DoubleSpend;
-pub use draw::Draws;
-pub use engine::{EngineKind, TransportKind};
-pub use exhibits::{Comparison, CopiedBlock, HolePunch, PunchSide};
-pub use expectation::{Expectation, What};
-pub use fault::Fault;
-pub(crate) use fault_rules::Objection;
-pub use figure::Figure;
-pub use file_format::{Chain, Group, LinkRule, Links, Mining, Nat, NetworkProfile, Nodes, Preset, Seal, Settings, Uploads};
-pub use link_table::Profile;
+pub use check::{SHARED_TABLES, SharedKey, read_fault, read_param};
+pub use format::schema::schema;
+pub use model::*;
 pub use plan::Plan;
-pub use read::{read_fault, read_param};
-pub use schema::schema;
-pub use shared_keys::{SHARED_TABLES, SharedKey};
-pub use stage::{BlockPart, PanelKind, PunchPhase, Stage, StageFigure, StagePanel};
-pub use timeline::{FaultRate, Moment, RandomFault, Scene, TimedFault, TimelineEntry};
-pub use traffic::{Payment, TrafficRate};
-pub use trigger::{Trigger, When};
-pub use tuning::{Relay, SyncMode, TransactionRelay, Tuning};
+pub use read::draw::Draws;
 
 use crate::limits::MAX_FILE;
 use crate::values::toml_errors::nearest;
@@ -97,7 +54,7 @@ impl Preset {
     pub fn find_with(name: &str, changes: &[String]) -> Result<Self, PresetError> {
         let text = Self::text(name)?;
         let stem = Path::new(name).file_stem().map_or_else(|| name.into(), |stem| stem.to_string_lossy());
-        read::read(&stem, name, &text, changes)
+        check::read(&stem, name, &text, changes)
     }
 
     /// The text of a built-in preset or of a preset file.
@@ -132,7 +89,7 @@ impl Preset {
 
     /// The same with other values.
     pub fn parse_with(name: &str, text: &str, changes: &[String]) -> Result<Self, PresetError> {
-        read::read(name, name, text, changes)
+        check::read(name, name, text, changes)
     }
 }
 

@@ -1,6 +1,6 @@
 //! Random settings within the limits of the schema, for tests.
 
-use crate::preset::schema::names;
+use crate::preset::format::schema::names;
 use crate::values::units::Unit;
 use rand::RngExt;
 use rand::rngs::ChaCha8Rng;

@@ -1,7 +1,7 @@
 mod errors;
 
-use super::expectation::*;
-use super::schema::{Variant, names, schema};
+use super::check::document;
+use super::format::schema::{Variant, names, schema};
 use super::*;
 use super::{AttackKind, Profile};
 use crate::topology::Topology;
@@ -214,13 +214,13 @@ fn names_of_earlier_releases_are_accepted() {
     for key in ["behavior", "behaviour"] {
         let silent = |entry: &str| vec![format!("adversary.{entry}{key} = \"silent\""), "expect.0.kind = \"pulse\"".to_owned()];
         for (text, changes) in [(text, silent("")), (&text.replace("behaviour", "behavior"), silent("0."))] {
-            let changed = read::read("mine", "mine", text, &changes).unwrap_or_else(|error| panic!("{error}"));
+            let changed = Preset::parse_with("mine", text, &changes).unwrap_or_else(|error| panic!("{error}"));
             assert_eq!(changed.adversaries[0].attack, AttackKind::Silent);
             assert_eq!(changed.expectations[0].what, What::Events { kind: "traffic-stats".to_owned() });
         }
     }
     let group = text.replace("nodes = { count = 12 }", "nodes = { count = 12, group = [{ name = \"far\", count = 2 }] }");
-    let changed = read::read("mine", "mine", &group, &["nodes.group.0.timing = \"public\"".to_owned()]);
+    let changed = Preset::parse_with("mine", &group, &["nodes.group.0.timing = \"public\"".to_owned()]);
     assert!(changed.unwrap_or_else(|error| panic!("{error}")).nodes.groups[0].settings.profile.is_some());
     let twice = text.replace("behaviour", "behavior = \"silent\"\nbehaviour");
     assert!(Preset::parse("mine", &twice).unwrap_err().to_string().contains("unknown key `behaviour`"));

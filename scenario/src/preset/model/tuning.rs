@@ -1,4 +1,4 @@
-//! Parameters of nodes. Presets and `node.toml` have the same tables, and [`shared_keys`](super::shared_keys) makes them variables
+//! Parameters of nodes. Presets and `node.toml` have the same tables, and [`SharedKey`](crate::preset::SharedKey) makes them variables
 //! and arguments of a single node. A default that depends on the profile or is no value of the key stands in words in `x-default`.
 
 use crate::limits::{MAX_CONNECTIONS, MAX_LATENCY, MAX_SEND_BANDWIDTH, MIN_SEND_BANDWIDTH};

@@ -36,11 +36,11 @@ impl Variable {
         name.parse().map(Self::Measure).or_else(|_| name.parse().map(Self::Event)).ok()
     }
 
-    pub(super) fn names() -> impl Iterator<Item = &'static str> + Clone {
+    pub(crate) fn names() -> impl Iterator<Item = &'static str> + Clone {
         Measure::VARIANTS.iter().chain(EventValue::VARIANTS).copied()
     }
 
-    pub(super) fn name(self) -> &'static str {
+    pub(crate) fn name(self) -> &'static str {
         match self {
             Self::Measure(measure) => measure.into(),
             Self::Event(value) => value.into(),
@@ -48,7 +48,7 @@ impl Variable {
     }
 
     /// Whether an entry can name it, if its event has these values.
-    pub(super) fn is_available(self, of_event: &[EventValue]) -> bool {
+    pub(crate) fn is_available(self, of_event: &[EventValue]) -> bool {
         match self {
             Self::Measure(_) => true,
             Self::Event(value) => of_event.contains(&value),
@@ -70,7 +70,7 @@ pub(crate) fn named_in(text: &str) -> Vec<Variable> {
 pub(crate) const UNKNOWN: &str = "--";
 
 /// The note of an entry that no longer waits for an event, and so lacks the values of that event.
-pub(super) fn without_event_values(note: &str) -> String {
+pub(crate) fn without_event_values(note: &str) -> String {
     fill(note, |name| name.parse::<EventValue>().is_ok().then(|| UNKNOWN.to_owned()))
 }
 

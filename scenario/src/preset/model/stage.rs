@@ -338,7 +338,7 @@ impl StageFigure {
         self.measure().is_some()
     }
 
-    pub(super) const fn unit(self) -> Unit {
+    pub(crate) const fn unit(self) -> Unit {
         match self.content() {
             Content::Number(measure) => measure.unit(),
             Content::Several(_, unit) => unit,

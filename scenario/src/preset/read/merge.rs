@@ -1,8 +1,8 @@
 //! Applies the changes of `--set` to a preset, before it is checked.
 
-use super::claim::NEVER;
-use super::schema::{Variant, is_free_table};
-use super::variable::without_event_values;
+use crate::preset::format::schema::{Variant, is_free_table};
+use crate::preset::model::claim::NEVER;
+use crate::preset::model::variable::without_event_values;
 use crate::values::toml_errors::{Diagnostic, Report, nearest};
 use serde_json::Value;
 use std::collections::BTreeSet;
@@ -10,7 +10,7 @@ use toml::Spanned;
 use toml::de::{DeArray, DeString, DeTable, DeValue};
 
 /// Replaces the values of a table. Tables in it keep their other keys. Reports changes that have no place in it.
-pub(super) fn apply<'i>(table: &mut DeTable<'i>, changes: &DeTable<'i>, schema: &'static Value, report: &Report) {
+pub(crate) fn apply<'i>(table: &mut DeTable<'i>, changes: &DeTable<'i>, schema: &'static Value, report: &Report) {
     let variants = Variant::all(schema);
     let has_tag = |(tag, name)| changes.get(tag).is_some_and(|value| value.get_ref().as_str() == Some(name));
     // In a timeline, a fixed time replaces the event that an entry waits for.
@@ -94,7 +94,7 @@ fn apply_to_list<'i>(
 ///
 /// A note of the user's needs none of them. A built-in note reports the event that its entry waits for, so if a change has replaced
 /// that event, the note gets a claim that never holds.
-pub(super) fn update_claims(original: &DeTable<'_>, changed: &mut DeTable<'_>) {
+pub(crate) fn update_claims(original: &DeTable<'_>, changed: &mut DeTable<'_>) {
     let Some(before) = original.get("timeline").and_then(|list| list.get_ref().as_array()) else { return };
     let Some(DeValue::Array(after)) = changed.get_mut("timeline").map(Spanned::get_mut) else { return };
 

@@ -1,10 +1,10 @@
 //! The keys that presets, `node.toml`, variables and arguments have in common. All of them follow from the tables in
-//! [`tuning`](super::tuning).
+//! [`tuning`](crate::preset::model::tuning).
 
 use super::document::{Checker, SpannedValue};
 use super::names::NodeNames;
-use super::schema::{DEFAULT_IN_WORDS, Variant, derived_schema, names};
-use super::tuning::Tuning;
+use crate::preset::format::schema::{DEFAULT_IN_WORDS, Variant, derived_schema, names};
+use crate::preset::model::tuning::Tuning;
 use crate::values::toml_errors::Report;
 use crate::values::units::Unit;
 use serde::Deserialize;

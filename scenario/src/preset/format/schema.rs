@@ -1,7 +1,8 @@
-//! The JSON schema of preset files, derived from the types in [`file_format`](super::file_format). Editors complete and check with it, and so
-//! do [`document`](super::document) and [`write`](super::write).
+//! The JSON schema of preset files, derived from the types in [`file_format`](crate::preset::model::file_format). Editors complete and check with it, and so
+//! do [`check`](crate::preset::check) and [`write`](super::write).
 
-use super::{Preset, draw};
+use crate::preset::Preset;
+use crate::preset::read::draw;
 use crate::values::units::Unit;
 use schemars::generate::SchemaSettings;
 use serde_json::{Map, Value, json};
@@ -18,7 +19,7 @@ pub fn schema() -> &'static Value {
 }
 
 /// The keyword for a default that is no plain value, in words.
-pub(super) const DEFAULT_IN_WORDS: &str = "x-default";
+pub(crate) const DEFAULT_IN_WORDS: &str = "x-default";
 
 /// Moves the defaults in words to the end of the descriptions, because editors show only those.
 fn mention_defaults(schema: &mut Value) {
@@ -32,7 +33,7 @@ fn mention_defaults(schema: &mut Value) {
 }
 
 /// The schema in which the meaning of each key and its default are still apart.
-pub(super) fn derived_schema() -> &'static Value {
+pub(crate) fn derived_schema() -> &'static Value {
     static SCHEMA: LazyLock<Value> = LazyLock::new(|| {
         let settings = SchemaSettings::draft2020_12().with(|settings| settings.inline_subschemas = true);
         let mut schema = settings.into_generator().into_root_schema_for::<Preset>().to_value();
@@ -164,7 +165,7 @@ impl<'s> Variant<'s> {
 }
 
 /// Whether it is a table with any keys and values.
-pub(super) fn is_free_table(schema: &Value) -> bool {
+pub(crate) fn is_free_table(schema: &Value) -> bool {
     schema["additionalProperties"] == true
 }
 
@@ -175,7 +176,7 @@ pub(crate) fn names(schema: &Value) -> Option<Vec<&str>> {
 }
 
 #[cfg(test)]
-pub(super) mod tests {
+pub(crate) mod tests {
     use super::*;
     use crate::preset::renamed::{current_key, current_value};
     use crate::preset::{BUILT_IN, Preset};

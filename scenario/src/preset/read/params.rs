@@ -2,15 +2,15 @@
 //!
 //! A shell removes quotation marks, so `--set params.version=1.10` looks like a number even if the protocol expects a string.
 
-use super::Preset;
-use super::document::SpannedValue;
-use super::read::items;
+use crate::preset::Preset;
+use crate::preset::check::document::SpannedValue;
+use crate::preset::check::items;
 use crate::values::toml_errors::{Diagnostic, Report, number};
 use serde_json::{Map, Value};
 use toml::de::{DeTable, DeValue};
 
 /// Converts the parameters whose type has changed, or warns. `source` is the file, followed by the changes.
-pub(super) fn keep_types(preset: &mut Preset, unchanged: &DeTable<'_>, changed: &DeTable<'_>, source: &str, report: &Report) {
+pub(crate) fn keep_types(preset: &mut Preset, unchanged: &DeTable<'_>, changed: &DeTable<'_>, source: &str, report: &Report) {
     let converter = Converter { source, report };
     let common = unchanged.get("params");
     converter.table(&mut preset.params, changed.get("params"), &[common]);

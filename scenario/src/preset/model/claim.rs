@@ -17,7 +17,7 @@ const OPERATORS: [(&str, &[Ordering]); 6] = [
 ];
 
 /// A claim that no run satisfies.
-pub(super) const NEVER: &str = "0 = 1";
+pub(crate) const NEVER: &str = "0 = 1";
 
 #[derive(Debug)]
 pub(crate) struct Claim {

@@ -2,8 +2,8 @@
 //!
 //! The table has the same paths as `--set`, with a list at the end of each. A drawn value is applied like such a change.
 
-use super::document::SpannedValue;
-use super::{Preset, PresetError, read};
+use crate::preset::check::document::SpannedValue;
+use crate::preset::{Preset, PresetError, check};
 use crate::values::toml_errors::{Diagnostic, Report, describe};
 use rumormill_node::shared_sort::SharedSort;
 use serde_json::{Value, json};
@@ -12,7 +12,7 @@ use std::sync::Arc;
 use toml::Spanned;
 use toml::de::{DeString, DeTable, DeValue};
 
-pub(super) const TABLE: &str = "draw";
+pub(crate) const TABLE: &str = "draw";
 
 /// These are settled before anything is drawn.
 const FIXED_KEYS: [&str; 4] = ["seed", TABLE, "engine", "transport"];
@@ -35,7 +35,7 @@ struct File {
 
 impl Draws {
     /// `picks` has the drawn value of each list. `source` is the file, followed by the changes.
-    pub(super) fn new(picks: &[Pick<'_, '_>], origin: &str, text: &str, source: &str) -> Self {
+    pub(crate) fn new(picks: &[Pick<'_, '_>], origin: &str, text: &str, source: &str) -> Self {
         if picks.is_empty() {
             return Self::default();
         }
@@ -53,7 +53,7 @@ impl Draws {
         }
     }
 
-    pub(super) fn longest_list(&self) -> usize {
+    pub(crate) fn longest_list(&self) -> usize {
         self.longest_list
     }
 
@@ -75,13 +75,13 @@ impl Preset {
     /// The drawn values don't fit together.
     pub fn with_seed(&self, seed: u64) -> Result<Self, PresetError> {
         let Some(file) = &self.draws.file else { return Ok(Self { seed, ..self.clone() }) };
-        let drawn = read::read_with(&self.name, &file.origin, &file.text, &self.changes, Choice::OfSeed(seed))?;
+        let drawn = check::read_with(&self.name, &file.origin, &file.text, &self.changes, Choice::OfSeed(seed))?;
         Ok(Self { seed, engine: self.engine, transport: self.transport, ..drawn })
     }
 }
 
 /// The part of the JSON schema for the table, whose keys depend on the rest of the file.
-pub(super) fn schema() -> Value {
+pub(crate) fn schema() -> Value {
     json!({
         "description": "Values that each seed draws from a list. The keys are paths, as for `--set`.",
         "type": "object",
@@ -91,7 +91,7 @@ pub(super) fn schema() -> Value {
 
 /// How values are picked.
 #[derive(Clone, Copy)]
-pub(super) enum Choice {
+pub(crate) enum Choice {
     OfOwnSeed,
     OfSeed(u64),
     /// The value at this position in each list, or else its last one.
@@ -99,19 +99,19 @@ pub(super) enum Choice {
 }
 
 /// The values from which one key is drawn.
-pub(super) struct List<'i> {
+pub(crate) struct List<'i> {
     path: Vec<Spanned<DeString<'i>>>,
     /// An array that isn't empty.
     values: SpannedValue<'i>,
 }
 
-pub(super) struct Pick<'l, 'i> {
+pub(crate) struct Pick<'l, 'i> {
     list: &'l List<'i>,
     value: &'l SpannedValue<'i>,
 }
 
 /// Removes the table from a document, and returns the lists that the user hasn't pinned. The user's values are behind `file_length`.
-pub(super) fn take_lists<'i>(document: &mut DeTable<'i>, file_length: usize, report: &Report) -> Vec<List<'i>> {
+pub(crate) fn take_lists<'i>(document: &mut DeTable<'i>, file_length: usize, report: &Report) -> Vec<List<'i>> {
     let mut lists = Vec::new();
     if let Some(table) = document.remove(TABLE) {
         collect(table, Vec::new(), &mut lists, report);
@@ -175,7 +175,7 @@ impl<'i> List<'i> {
     }
 
     /// Each list has its own random number, so that adding or pinning one doesn't change what the others draw.
-    pub(super) fn pick(&self, choice: Choice, own_seed: u64) -> Pick<'_, 'i> {
+    pub(crate) fn pick(&self, choice: Choice, own_seed: u64) -> Pick<'_, 'i> {
         let position_for = |seed: u64| {
             let hash = Sha256::new().chain_update(seed.to_le_bytes()).chain_update(self.name()).finalize();
             let number = hash.first_chunk().map_or(0, |bytes| u64::from_le_bytes(*bytes));
@@ -192,7 +192,7 @@ impl<'i> List<'i> {
 
 impl<'i> Pick<'_, 'i> {
     /// The drawn value as a change of the document.
-    pub(super) fn change(&self) -> DeTable<'i> {
+    pub(crate) fn change(&self) -> DeTable<'i> {
         let mut table = DeTable::new();
         let mut value = self.value.clone();
         for key in self.list.path.iter().rev() {

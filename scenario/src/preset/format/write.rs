@@ -1,8 +1,8 @@
 //! Writes a preset as a TOML file.
 
 use super::schema::{Variant, is_free_table, schema};
-use super::tuning::Tuning;
-use super::{Preset, TimelineEntry};
+use crate::preset::model::tuning::Tuning;
+use crate::preset::{Preset, TimelineEntry};
 use crate::values::units::Unit;
 use rumormill_node::shared_sort::SharedSort;
 use serde::Deserialize;
@@ -121,7 +121,7 @@ fn inline(schema: &Value, value: &Value) -> Option<String> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::preset::file_format::{Distribution, Stream, Uploads};
+    use crate::preset::model::file_format::{Distribution, Stream, Uploads};
     use crate::preset::{
         Adversaries, AttackKind, BUILT_IN, EngineKind, Expectation, Fault, FaultRate, Moment, Profile, RandomFault, Scene,
         Settings, TimedFault, TimelineEntry, TrafficRate, What, tuning,
@@ -480,7 +480,7 @@ mod tests {
             prop_assert_eq!(&read, &preset, "{}", text);
             // `toml::Table` has no numbers above 2^63, the parser does.
             if let Ok(table) = text.parse::<toml::Table>() {
-                let violations = crate::preset::schema::tests::violations(schema(), &serde_json::to_value(table).unwrap());
+                let violations = crate::preset::format::schema::tests::violations(schema(), &serde_json::to_value(table).unwrap());
                 prop_assert!(violations.is_empty(), "{:?}\n{}", violations, text);
             }
         }
@@ -523,7 +523,7 @@ mod tests {
             Fault::Pay { amount: 1_250, from: 1, to: 2, fee: 5 },
             Fault::DoubleSpend { attacker: 1, attempt: crate::preset::DoubleSpend::against(2) },
         ];
-        let variants = Variant::all(crate::preset::schema::fault_schema());
+        let variants = Variant::all(crate::preset::format::schema::fault_schema());
         assert_eq!(faults.len(), variants.len(), "a fault is missing in the list above");
         for fault in faults {
             let duration = fault.can_be_undone().then_some(Duration::from_millis(2_500));

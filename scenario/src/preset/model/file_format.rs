@@ -130,7 +130,7 @@ pub struct Preset {
     pub needs_protocol: Option<String>,
     /// What its seed has drawn. The other fields have these values, so change the seed with [`Self::with_seed`].
     #[serde(skip)]
-    pub draws: super::Draws,
+    pub draws: crate::preset::Draws,
     /// The panel of the stage that a small screen keeps. Default: the last one.
     pub main_panel: Option<super::PanelKind>,
 }
@@ -174,7 +174,7 @@ impl Nodes {
     }
 
     /// The `hash_power` of all groups, in parts per million, and the number of miners without one.
-    pub(super) fn hash_power(&self) -> (u64, u64) {
+    pub(crate) fn hash_power(&self) -> (u64, u64) {
         let groups = self.groups.iter().filter_map(|group| Some((u64::from(group.hash_power?), u64::from(group.count))));
         let (power, nodes) = groups.fold((0, 0), |(power, nodes), group| (power + group.0, nodes + group.1));
         let miners = self.mining.as_ref().map_or(0, |mining| u64::from(mining.nodes.size(self.count)));
@@ -183,7 +183,7 @@ impl Nodes {
 
     /// Resolves what a file leaves implicit: the nodes of groups, the miners among them, default values, and the nodes that join
     /// later, for which it returns timeline entries.
-    pub(super) fn expand(&mut self, engine: EngineKind) -> Vec<TimelineEntry> {
+    pub(crate) fn expand(&mut self, engine: EngineKind) -> Vec<TimelineEntry> {
         for group in &mut self.groups {
             group.first = self.count;
             self.count += group.count;
@@ -450,7 +450,7 @@ pub enum Distribution {
 
 impl Distribution {
     /// The latency of a link between two nodes.
-    pub(super) fn draw(self, latency: Duration, spread: Duration, link: (u32, u32), seed: u64) -> Duration {
+    pub(crate) fn draw(self, latency: Duration, spread: Duration, link: (u32, u32), seed: u64) -> Duration {
         let mut random =
             ChaCha8Rng::seed_from_u64(seed ^ u64::from_le_bytes(*b"latency ") ^ (u64::from(link.0) << 32 | u64::from(link.1)));
         let (first, second): (f64, f64) = (random.random(), random.random());
@@ -477,7 +477,7 @@ impl Distribution {
 
 impl Links {
     /// Conditions of links to which no rule applies.
-    pub(super) fn conditions(&self) -> LinkConditions {
+    pub(crate) fn conditions(&self) -> LinkConditions {
         self.change.apply(self.profile.map_or_else(LinkConditions::default, Profile::conditions))
     }
 }
@@ -545,7 +545,7 @@ impl Preset {
     }
 
     /// The same before it is rounded, because nodes make whole tries.
-    pub(super) fn exact_hash_rate(&self, node: u32) -> Option<f64> {
+    pub(crate) fn exact_hash_rate(&self, node: u32) -> Option<f64> {
         let mining = self.nodes.mining.as_ref().filter(|mining| mining.nodes.contains(node))?;
         if let Some(share) = self.topology.file().and_then(|file| file.hash_power(node)) {
             let all = u64::from(mining.nodes.size(self.nodes.count)).saturating_mul(mining.tries_per_second);

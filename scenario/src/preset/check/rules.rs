@@ -1,14 +1,14 @@
 //! Checks that a schema cannot express. Each mistake is reported where its value is written.
 
 use super::document::SpannedValue;
-use super::expectation::{Expectation, What};
-use super::file_format::{Chain, Group, LinkRule, Links, Nodes, Seal};
-use super::read::{Reader, items, key_span, value_span};
-use super::strategy;
-use super::traffic::TrafficRate;
-use super::tuning::Tuning;
-use super::{Adversaries, AttackKind, Preset};
+use super::{Reader, items, key_span, value_span};
 use crate::limits::{MAX_LATENCY, MAX_LINK_LATENCY, MAX_LINKS};
+use crate::preset::model::expectation::{Expectation, What};
+use crate::preset::model::file_format::{Chain, Group, LinkRule, Links, Nodes, Seal};
+use crate::preset::model::strategy;
+use crate::preset::model::traffic::TrafficRate;
+use crate::preset::model::tuning::Tuning;
+use crate::preset::{Adversaries, AttackKind, Preset};
 use crate::topology::{AdditionalLinks, REGIONS, Region, RegionLatency, Topology, components, is_defined, latency};
 use crate::values::toml_errors::{Diagnostic, Span};
 use crate::values::{LinkChange, Selection, connects, exact, format};

@@ -1,23 +1,33 @@
 //! Parses a preset file: the tables are checked against the schema and read one by one, so that one run reports all mistakes.
 
+pub(super) mod document;
+mod names;
+mod network_file;
+mod rules;
+mod shared_keys;
+mod similar_names;
+mod timeline;
+
+pub use shared_keys::{SHARED_TABLES, SharedKey};
+
 use super::StagePanel;
-use super::document::{Checker, KeyValue, SpannedValue};
-use super::draw::{self, Choice, Draws};
-use super::file_format::{Nodes, Preset};
-use super::fit::{Adjustments, fit};
-use super::names::NodeNames;
-use super::renamed::rename_keys;
-use super::schema::{Variant, fault_schema, schema};
-use super::timeline::TimelineItem;
-use super::tuning::Tuning;
+use super::read::{merge, params};
 use super::{
     Adversaries, BUILT_IN, EngineKind, Fault, Moment, PresetError, RandomFault, Scene, TimedFault, TimelineEntry, Trigger, When,
 };
-use super::{changes, params};
 use crate::limits::MAX_NODE_NAME;
+use crate::preset::format::schema::{Variant, fault_schema, schema};
+use crate::preset::model::file_format::{Nodes, Preset};
+use crate::preset::model::timeline::TimelineItem;
+use crate::preset::model::tuning::Tuning;
+use crate::preset::read::draw::{self, Choice, Draws};
+use crate::preset::read::fit::{Adjustments, fit};
+use crate::preset::renamed::rename_keys;
 use crate::topology::{NetworkFile, Region, Topology, TopologyTable, is_defined};
 use crate::values::toml_errors::{Diagnostic, Report, Span, whole};
 use crate::values::{LinkChange, Selection};
+use document::{Checker, KeyValue, SpannedValue};
+use names::NodeNames;
 use rumormill_node::shared_sort::SharedSort;
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
@@ -60,7 +70,7 @@ pub(super) fn read_with(name: &str, origin: &str, text: &str, changes: &[String]
             let whole = change.len() - change.trim_start().len()..change.len();
             report.add(Diagnostic::new(whole, "this changes nothing").label("write KEY=VALUE, as in relay.fan_out=5").warning());
         }
-        changes::apply(&mut document, &changed, schema(), &report);
+        merge::apply(&mut document, &changed, schema(), &report);
         report.add_syntax(change, &syntax);
     }
 
@@ -68,14 +78,14 @@ pub(super) fn read_with(name: &str, origin: &str, text: &str, changes: &[String]
     let own_seed = document.get("seed").and_then(|seed| whole(seed.get_ref())).unwrap_or_default();
     let picks: Vec<_> = lists.iter().map(|list| list.pick(choice, own_seed)).collect();
     for pick in &picks {
-        changes::apply(&mut document, &pick.change(), schema(), &report);
+        merge::apply(&mut document, &pick.change(), schema(), &report);
     }
 
     // Users cannot edit a built-in preset, so its own entries give way to their changes.
     let is_built_in = BUILT_IN.iter().any(|(_, built_in)| *built_in == text);
     let mut adjustments = Adjustments::default();
     if is_built_in && !changes.is_empty() {
-        changes::update_claims(&unchanged, &mut document);
+        merge::update_claims(&unchanged, &mut document);
         adjustments = fit(&mut document, text.len(), |document| {
             let trial = Report::default();
             Reader::new(&trial, document).preset(name, origin);
@@ -174,7 +184,7 @@ struct TimelineParts<'d, 'i> {
 }
 
 /// The document, and what the checks of one table need to know of others.
-pub(super) struct Reader<'d, 'i> {
+struct Reader<'d, 'i> {
     pub report: &'d Report,
     schema: Variant<'static>,
     entries: Vec<KeyValue<'d, 'i>>,

@@ -1,10 +1,10 @@
 //! A preset and network files: the names and warnings that follow from its file, and its own network as one.
 
-use super::Preset;
 use super::document::SpannedValue;
-use super::link_table::LinkTable;
-use super::read::{Reader, key_span};
 use super::similar_names::similar_names;
+use super::{Reader, key_span};
+use crate::preset::Preset;
+use crate::preset::model::link_table::LinkTable;
 use crate::topology::formats::{self, Conditions, Link, Network};
 use crate::topology::{Layout, NetworkFile, Topology, components};
 use crate::values::format;

@@ -4,7 +4,7 @@
 //! entry that is still invalid is skipped. That can invalidate the entries that wait for it, so the checks run until nothing changes.
 //! The user's own values are never touched.
 
-use super::document::SpannedValue;
+use crate::preset::check::document::SpannedValue;
 use crate::values::toml_errors::{Diagnostic, Span};
 use rumormill_node::small_map::SmallMap;
 use toml::de::{DeArray, DeTable, DeValue};
@@ -45,7 +45,7 @@ impl List {
 }
 
 #[derive(Default)]
-pub(super) struct Adjustments {
+pub(crate) struct Adjustments {
     /// Where the skipped entries are written.
     pub skipped: Vec<Span>,
     /// By position in the file.
@@ -58,7 +58,7 @@ struct Adjustment {
 }
 
 impl Adjustments {
-    pub(super) fn warning(&self, name: &str, text: &str) -> Option<String> {
+    pub(crate) fn warning(&self, name: &str, text: &str) -> Option<String> {
         if self.changes.is_empty() {
             return None;
         }
@@ -108,7 +108,7 @@ impl Adjustments {
 }
 
 /// Adjusts a document until `check` finds no more mistakes that can be resolved. The user's values are behind `file_length`.
-pub(super) fn fit<'i>(
+pub(crate) fn fit<'i>(
     document: &mut DeTable<'i>,
     file_length: usize,
     check: impl Fn(&DeTable<'i>) -> Vec<Diagnostic>,

@@ -2,8 +2,8 @@
 //! misspelled name is taken for the nearest one, and a wrong value is left out.
 
 use super::names::NodeNames;
-use super::renamed::current_value;
-use super::schema::{Variant, is_free_table, names};
+use crate::preset::format::schema::{Variant, is_free_table, names};
+use crate::preset::renamed::current_value;
 use crate::values::format::plural;
 use crate::values::toml_errors::{Diagnostic, Report, Span, describe, nearest, number, whole};
 use crate::values::units::Unit;
@@ -15,7 +15,7 @@ use toml::Spanned;
 use toml::de::{DeTable, DeValue};
 
 /// A value of the document, and where it is written.
-pub(super) type SpannedValue<'i> = Spanned<DeValue<'i>>;
+pub(crate) type SpannedValue<'i> = Spanned<DeValue<'i>>;
 
 /// A key of a table, with its value.
 pub(super) struct KeyValue<'d, 'i> {
@@ -269,7 +269,7 @@ fn misplaced(
 }
 
 /// What a schema allows, in words.
-pub(super) fn wanted(schema: &Value) -> String {
+pub(crate) fn wanted(schema: &Value) -> String {
     if let Some(names) = names(schema) {
         return format!("one of {}", names.join(", "));
     }

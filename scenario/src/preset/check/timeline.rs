@@ -1,12 +1,12 @@
 //! Checks of a timeline that a schema cannot express.
 
-use super::claim::Claim;
 use super::document::{SpannedValue, keys};
-use super::read::{Reader, items, key_span, value_span};
-use super::schema::{Variant, fault_schema};
-use super::variable::{Variable, fill};
-use super::{FaultRate, Nodes, Objection, RandomFault, Scene, StagePanel, TimedFault, TimelineEntry, Trigger, When};
+use super::{Reader, items, key_span, value_span};
 use crate::limits::MAX_MESHED;
+use crate::preset::format::schema::{Variant, fault_schema};
+use crate::preset::model::claim::Claim;
+use crate::preset::model::variable::{Variable, fill};
+use crate::preset::{FaultRate, Nodes, Objection, RandomFault, Scene, StagePanel, TimedFault, TimelineEntry, Trigger, When};
 use crate::values::exact;
 use crate::values::toml_errors::{Diagnostic, Span, nearest};
 use rumormill_node::small_set::SmallSet;

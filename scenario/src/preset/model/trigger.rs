@@ -48,7 +48,7 @@ fn one() -> u64 {
 
 impl Trigger {
     /// An entry that only gives a name to a time of the run.
-    pub(super) fn named_time(name: String, at: Duration) -> Self {
+    pub(crate) fn named_time(name: String, at: Duration) -> Self {
         Self { name: Some(name), delay: at, at_least: one(), ..Self::default() }
     }
 }

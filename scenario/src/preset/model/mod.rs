@@ -1,0 +1,38 @@
+//! What a preset describes: nodes, links, faults, adversaries, its story and its expectations.
+//!
+//! These are the serde types of the file format, with what can be computed from them. `file_format` has the top level.
+
+mod adversaries;
+pub(crate) mod claim;
+mod double_spend;
+mod engine;
+mod exhibits;
+pub(crate) mod expectation;
+mod fault;
+mod fault_rules;
+mod figure;
+pub(super) mod file_format;
+pub(crate) mod link_table;
+mod stage;
+pub(crate) mod strategy;
+pub(super) mod timeline;
+pub(crate) mod traffic;
+mod trigger;
+pub(super) mod tuning;
+pub(crate) mod variable;
+
+pub use adversaries::{Adversaries, AttackKind, NodeRole};
+pub use double_spend::DoubleSpend;
+pub use engine::{EngineKind, TransportKind};
+pub use exhibits::{Comparison, CopiedBlock, HolePunch, PunchSide};
+pub use expectation::{Expectation, What};
+pub use fault::Fault;
+pub(crate) use fault_rules::Objection;
+pub use figure::Figure;
+pub use file_format::{Chain, Group, LinkRule, Links, Mining, Nat, NetworkProfile, Nodes, Preset, Seal, Settings, Uploads};
+pub use link_table::Profile;
+pub use stage::{BlockPart, PanelKind, PunchPhase, Stage, StageFigure, StagePanel};
+pub use timeline::{FaultRate, Moment, RandomFault, Scene, TimedFault, TimelineEntry};
+pub use traffic::{Payment, TrafficRate};
+pub use trigger::{Trigger, When};
+pub use tuning::{Relay, SyncMode, TransactionRelay, Tuning};
