@@ -169,3 +169,8 @@ pub(crate) const SHORT_VALUE: usize = 256;
 pub(crate) const FINAL_HEIGHTS: usize = 100_000;
 /// Nodes of the largest cluster in which each counts the messages of its peers by kind. That takes half a kilobyte for each connection.
 pub(crate) const DETAILED_NODES: u32 = 64;
+
+/// Values at the start of each list in `[draw]` that are checked together with the rest of their preset. Each takes one more reading.
+pub(crate) const CHECKED_DRAWS: usize = 32;
+/// Keys in a path of `[draw]`. The parser limits the depth of TOML, but not the dots in a quoted key, and the reader recurses for each.
+pub(crate) const MAX_DRAWN_PATH: usize = 250;

@@ -441,7 +441,11 @@ fn read_setting(preset: &str, set: &[String], vary: &[Vary], values: Vec<String>
     let invalid = |error: String| CliError::Usage(format!("--vary {}: {error}", pairs.join(" --vary ")));
     let varied = pairs.iter().map(|pair| preset_change(pair)).collect::<Result<Vec<_>, _>>().map_err(invalid)?;
     let found = Preset::find_with(preset, &[set, &varied].concat());
-    let preset = found.map_err(|error: PresetError| invalid(error.to_string()))?;
+    let preset = found.map_err(|error| match error {
+        // The preset has been read with `--set` alone, so the varied values are to blame.
+        PresetError::Wrong { report, .. } => CliError::Usage(format!("--vary {}:\n\n{report}", pairs.join(" --vary "))),
+        PresetError::NotFound(_) => invalid(error.to_string()),
+    })?;
     if preset.engine == EngineKind::Sockets {
         let fix = match preset.rejected_by(EngineKind::Simulation) {
             Some(reason) => reason,

@@ -165,8 +165,8 @@ fn mistakes_are_reported_before_the_first_run() {
     let directory = tempfile::tempdir().unwrap();
     let directory = directory.path();
     for (arguments, words) in [
-        (&["--vary", "links.latency=10ms,far"][..], "--vary links.latency=far: the preset"),
-        (&["--vary", "links.latncy=10ms"], "did you mean `latency`?"),
+        (&["--vary", "links.latency=10ms,far"][..], "--vary links.latency=far:\n\nerror: `latency` is"),
+        (&["--vary", "links.latncy=10ms"], "did you mean `links.latency`?"),
         (&["--vary", "seed=1,2"], "--vary seed: use --seeds"),
         (&["--vary", "title=a,b"], "--vary title: "),
         (&["--vary", "duration=1s", "--vary", "duration=2s"], "one --vary"),

@@ -1,7 +1,13 @@
 //! Presets: TOML files that describe a cluster, what happens to it and what is expected of it.
 //!
-//! The format is a set of serde types, from which a JSON schema is derived. The reader checks a document against that schema
-//! before serde sees it, so that one run reports all mistakes with their lines. A [`Plan`] is what a run needs of a [`Preset`].
+//! | Folder | Job |
+//! |---|---|
+//! | `model` | What a preset describes, as serde types |
+//! | `format` | The JSON schema that is derived from them, and the writer |
+//! | `check` | Turns a TOML document into a [`Preset`], or reports all its mistakes with their lines |
+//! | `read` | Makes that document from a file and `--set`, in three stages: merge, draw and fit |
+//!
+//! Each uses only those above it. A [`Plan`] is what a run needs of a [`Preset`].
 
 mod built_in;
 mod check;
@@ -17,10 +23,10 @@ pub use check::{SHARED_TABLES, SharedKey, read_fault, read_param};
 pub use format::schema::schema;
 pub use model::*;
 pub use plan::Plan;
-pub use read::draw::Draws;
 
 use crate::limits::MAX_FILE;
 use crate::values::toml_errors::nearest;
+use read::{ARGUMENTS, Sources};
 use rumormill_node::store::text_file::read_text;
 use std::path::Path;
 
@@ -54,7 +60,7 @@ impl Preset {
     pub fn find_with(name: &str, changes: &[String]) -> Result<Self, PresetError> {
         let text = Self::text(name)?;
         let stem = Path::new(name).file_stem().map_or_else(|| name.into(), |stem| stem.to_string_lossy());
-        check::read(&stem, name, &text, changes)
+        read::read(&stem, &Sources::new(name, &text, changes))
     }
 
     /// The text of a built-in preset or of a preset file.
@@ -89,7 +95,7 @@ impl Preset {
 
     /// The same with other values.
     pub fn parse_with(name: &str, text: &str, changes: &[String]) -> Result<Self, PresetError> {
-        check::read(name, name, text, changes)
+        read::read(name, &Sources::new(name, text, changes))
     }
 }
 
@@ -98,15 +104,19 @@ pub enum PresetError {
     /// Neither a built-in name nor a file that can be read.
     #[error("{0}")]
     NotFound(String),
-    /// The file has mistakes.
-    #[error("the preset {name:?} has {}:\n\n{report}", count(*mistakes))]
+    /// The file or the changes have mistakes.
+    #[error("{} has {}:\n\n{report}", subject(name), count(*mistakes))]
     Wrong {
-        /// The name or path of the preset.
+        /// The name or path of the preset, or `--set` if only the changes are to blame.
         name: String,
         mistakes: usize,
         /// All mistakes in the order of the file, each with its line and a caret.
         report: String,
     },
+}
+
+fn subject(name: &str) -> String {
+    if name == ARGUMENTS { name.to_owned() } else { format!("the preset {name:?}") }
 }
 
 fn count(mistakes: usize) -> String {

@@ -1,7 +1,7 @@
 //! Saves the manual faults of a run as a preset that repeats them.
 
 use crate::limits::{MAX_COINS, MAX_DURATION};
-use crate::preset::{Fault, Objection, Preset, TimedFault, TimelineEntry};
+use crate::preset::{Fault, FaultContext, Objection, Preset, TimedFault, TimelineEntry};
 use rumormill_node::chain::limits::COIN;
 use rumormill_node::shared_sort::SharedSort;
 use std::fs::File;
@@ -26,6 +26,7 @@ pub fn preset_with_faults(preset: &Preset, manual: &[TimelineEntry]) -> (String,
     let count = added.fold(preset.nodes.count, u32::max);
     let mut edges = preset.edges();
     edges.extend(manual.iter().flat_map(|entry| entry.fault.kind.new_links(count)));
+    let context = FaultContext::new(&preset.nodes, Some(&edges));
     let mut saved = preset.clone();
     // A saved preset can be run and saved again.
     saved.title = format!("{}{TITLE_END}", preset.title.trim_end_matches(TITLE_END));
@@ -42,7 +43,7 @@ pub fn preset_with_faults(preset: &Preset, manual: &[TimelineEntry]) -> (String,
         let is_coins = |hundredths| (1..=MAX_COINS * COIN).contains(&hundredths);
         let is_beyond_limits = matches!(entry.fault.kind, Fault::Pay { amount, fee, .. } if !is_coins(amount) || !is_coins(fee));
         let selects_none = entry.fault.kind.selections_mut().iter().any(|nodes| nodes.size(count) == 0);
-        match entry.fault.objections(&preset.nodes, Some(&edges))[..] {
+        match entry.fault.objections(&context)[..] {
             [] if entry.at <= MAX_DURATION && !selects_none && !is_beyond_limits => {
                 saved.timeline.extend([entry].into_iter().chain(end))
             }

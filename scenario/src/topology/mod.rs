@@ -7,21 +7,21 @@
 pub mod formats;
 mod from_file;
 mod layout;
+mod neighbors;
 mod random;
 mod regions;
 
 pub use from_file::NetworkFile;
 pub use layout::Layout;
-pub(crate) use regions::{REGIONS, is_defined, latency};
+pub(crate) use neighbors::{Neighbors, add_links};
+pub(crate) use regions::{KnownLatencies, REGIONS};
 pub use regions::{Region, RegionLatency};
 
 use crate::limits::{MAX_CONNECTIONS, MAX_SIMULATED_NODES};
 use crate::values::Selection;
 use crate::values::units::{Unit, duration, share};
-use rand::seq::index::sample;
 use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde::{Deserialize, Serialize};
-use std::collections::BTreeSet;
 use std::time::Duration;
 
 /// Which nodes are linked. All parameters are whole numbers, so that a seed gives the same links on every machine.
@@ -338,30 +338,10 @@ pub struct AdditionalLinks {
 
 impl AdditionalLinks {
     /// The sorted `edges` of `count` nodes, and these.
-    pub fn add_to(&self, mut edges: Vec<(u32, u32)>, count: u32, seed: u64) -> Vec<(u32, u32)> {
-        let to: Vec<u32> = self.to.iter(count).collect();
-        let Some(degree) = self.degree else {
-            edges.extend(self.from.iter(count).flat_map(|from| to.iter().map(move |to| (from, *to))));
-            return normalize(edges, count);
-        };
-        let mut linked = vec![BTreeSet::new(); count as usize];
-        for (a, b) in &edges {
-            linked[*a as usize].insert(*b);
-            linked[*b as usize].insert(*a);
-        }
-        let mut rng = random::generator(seed);
-        for from in self.from.iter(count) {
-            // So many that enough are left without the node itself and those that it is linked to.
-            let tried = (degree as usize + linked[from as usize].len() + 1).min(to.len());
-            let others = sample(&mut rng, to.len(), tried).into_iter().map(|position| to[position]);
-            let new: Vec<u32> = others.filter(|other| *other != from && !linked[from as usize].contains(other)).collect();
-            for other in new.into_iter().take(degree as usize) {
-                linked[from as usize].insert(other);
-                linked[other as usize].insert(from);
-                edges.push((from, other));
-            }
-        }
-        normalize(edges, count)
+    pub fn add_to(&self, edges: Vec<(u32, u32)>, count: u32, seed: u64) -> Vec<(u32, u32)> {
+        let mut neighbors = Neighbors::new(&edges, count);
+        neighbors.add(self, seed);
+        neighbors.edges()
     }
 
     /// An upper bound of the number of links, which is checked before they are created.

@@ -5,6 +5,7 @@ use crate::limits::MAX_LINK_LATENCY;
 use crate::values::Selection;
 use crate::values::units::duration;
 use rand::RngExt;
+use rumormill_node::small_set::SmallSet;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
@@ -49,13 +50,35 @@ const ROUND_TRIPS_MS: &[&[u16]] = &[
     &[200, 140, 310, 250, 410, 150, 95, 105, 10],
 ];
 
-/// Whether a region is known or has latencies of its own. Other names are misspelled.
-pub(crate) fn is_defined(table: &[RegionLatency], name: &str) -> bool {
-    REGIONS.contains(&name) || table.iter().any(|entry| entry.between.iter().any(|region| region == name))
+/// The regions and the pairs of them that have a latency, built in or from a preset's table.
+pub(crate) struct KnownLatencies<'t> {
+    regions: SmallSet<&'t str>,
+    /// The lower name comes first.
+    pairs: SmallSet<(&'t str, &'t str)>,
+}
+
+impl<'t> KnownLatencies<'t> {
+    pub(crate) fn new(table: &'t [RegionLatency]) -> Self {
+        let named = table.iter().flat_map(|entry| entry.between.iter().map(String::as_str));
+        let pairs = table.iter().filter_map(|entry| match &entry.between[..] {
+            [a, b] => Some((a.min(b).as_str(), a.max(b).as_str())),
+            _ => None,
+        });
+        Self { regions: named.chain(REGIONS).collect(), pairs: pairs.collect() }
+    }
+
+    /// Other names are misspelled.
+    pub(crate) fn has_region(&self, name: &str) -> bool {
+        self.regions.contains(&name)
+    }
+
+    pub(crate) fn has_pair(&self, a: &str, b: &str) -> bool {
+        self.pairs.contains(&(a.min(b), a.max(b))) || (REGIONS.contains(&a) && REGIONS.contains(&b))
+    }
 }
 
 /// One-way latency between two regions, or within one; `None` if it is not known.
-pub(crate) fn latency(table: &[RegionLatency], a: &str, b: &str) -> Option<Duration> {
+pub(super) fn latency(table: &[RegionLatency], a: &str, b: &str) -> Option<Duration> {
     let is_pair = |entry: &&RegionLatency| matches!(&entry.between[..], [x, y] if (x == a && y == b) || (x == b && y == a));
     if let Some(entry) = table.iter().find(is_pair) {
         return Some(entry.latency);

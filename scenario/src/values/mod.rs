@@ -25,7 +25,7 @@ pub use path::resolve_path;
 pub use peer_address::{PEER_FORMAT, PeerAddress};
 pub use rumormill_node::util::is_unprintable;
 pub(crate) use selection::NameTable;
-pub(crate) use selection::connects;
+pub(crate) use selection::{Overlap, connects};
 pub use selection::{Selection, parse_node_range};
 pub use speed::Speed;
 pub use system_files::is_system_file;

@@ -5,6 +5,7 @@ use rumormill_node::shared_sort::SharedSort;
 use rumormill_node::small_map::SmallMap;
 use schemars::{JsonSchema, Schema};
 use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
 use std::fmt;
 use std::ops::{Range, RangeInclusive};
 use std::str::FromStr;
@@ -61,7 +62,7 @@ impl Selection {
     }
 
     /// The selected ones of `count` nodes, as ranges.
-    fn ranges(&self, count: u32) -> impl Iterator<Item = Range<u32>> {
+    pub(crate) fn ranges(&self, count: u32) -> impl Iterator<Item = Range<u32>> {
         let (all, some) = match self {
             Self::All => (Some(0..count), &[][..]),
             Self::Some(ranges) => (None, &ranges[..]),
@@ -101,6 +102,87 @@ impl Selection {
     pub fn size(&self, count: u32) -> u32 {
         self.ranges(count).map(|range| range.len() as u32).sum()
     }
+}
+
+/// A node that is in two selections of a list, and the positions of those.
+#[derive(Debug, PartialEq, Eq)]
+pub(crate) struct Overlap {
+    pub node: u32,
+    pub earlier: usize,
+    pub later: usize,
+}
+
+/// Operations on whole selections of `count` nodes. To do them with [`Selection::contains`] would take quadratic time.
+impl Selection {
+    pub(crate) fn of_range(nodes: Range<u32>) -> Self {
+        Self::of(inclusive(nodes))
+    }
+
+    pub(crate) fn union(selections: &[&Self], count: u32) -> Self {
+        Self::of(selections.iter().flat_map(|selection| selection.ranges(count)).filter_map(inclusive))
+    }
+
+    pub(crate) fn without(&self, other: &Self, count: u32) -> Self {
+        let is_removed = other.flags(count);
+        Self::of_nodes(self.iter(count).filter(|node| !is_removed[*node as usize]))
+    }
+
+    /// Does [`Selection::set`] for each of these ranges, which don't overlap.
+    pub(crate) fn set_each(&mut self, changes: &[(Range<u32>, bool)], count: u32) {
+        let before = self.flags(count);
+        let mut after = before.clone();
+        for (nodes, selected) in changes {
+            after[nodes.start as usize..nodes.end as usize].fill(*selected);
+        }
+        // `All` stays as it is while it is true.
+        if after != before {
+            *self = Self::of_nodes((0..count).filter(|node| after[*node as usize]));
+        }
+    }
+
+    /// For each node, whether it is selected.
+    fn flags(&self, count: u32) -> Vec<bool> {
+        let mut flags = vec![false; count as usize];
+        for node in self.iter(count) {
+            flags[node as usize] = true;
+        }
+        flags
+    }
+
+    /// The lowest node that is in `other` as well.
+    pub(crate) fn first_common(&self, other: &Self, count: u32) -> Option<u32> {
+        let Self::Some(others) = other else { return self.iter(count).next() };
+        self.ranges(count).find_map(|range| {
+            let next = others.get(others.partition_point(|other| *other.end() < range.start))?;
+            Some(range.start.max(*next.start())).filter(|node| *node < range.end)
+        })
+    }
+
+    /// The first overlap of each selection with an earlier one. A range that overlaps isn't compared with later ones.
+    pub(crate) fn overlaps(selections: &[&Self], count: u32) -> Vec<Overlap> {
+        // The start of each range so far and the position of its selection, by its end.
+        let mut taken: BTreeMap<u32, (u32, usize)> = BTreeMap::new();
+        let mut overlaps = Vec::new();
+        for (later, selection) in selections.iter().enumerate() {
+            let mut first = None;
+            for range in selection.ranges(count).filter(|range| !range.is_empty()) {
+                match taken.range(range.start + 1..).next() {
+                    Some((_, &(start, earlier))) if start < range.end => {
+                        first = first.or(Some(Overlap { node: start.max(range.start), earlier, later }));
+                    }
+                    _ => {
+                        taken.insert(range.end, (range.start, later));
+                    }
+                }
+            }
+            overlaps.extend(first);
+        }
+        overlaps
+    }
+}
+
+fn inclusive(range: Range<u32>) -> Option<RangeInclusive<u32>> {
+    Some(range.start..=range.end.checked_sub(1)?)
 }
 
 /// Whether links between `from` and `to` include the direction from `sender` to `receiver`.
@@ -213,7 +295,30 @@ mod tests {
         assert_eq!("n1, n0, n5..n6, n2".parse::<Selection>().unwrap().to_string(), "n0..n2, n5..n6");
     }
 
+    fn selection() -> impl Strategy<Value = Selection> {
+        prop_oneof![1 => Just(Selection::All), 9 => proptest::collection::vec(0_u32..24, 0..8).prop_map(Selection::of_nodes)]
+    }
+
     proptest! {
+        #[test]
+        fn operations_agree_with_a_look_at_each_node(a in selection(), b in selection(), selected: bool) {
+            let of = |keep: &dyn Fn(u32) -> bool| Selection::of_nodes((0..20).filter(|node| keep(*node)));
+            prop_assert_eq!(Selection::union(&[&a, &b], 20), of(&|node| a.contains(node) || b.contains(node)));
+            prop_assert_eq!(a.without(&b, 20), of(&|node| a.contains(node) && !b.contains(node)));
+
+            let common = a.iter(20).find(|node| b.contains(*node));
+            prop_assert_eq!(a.first_common(&b, 20), common);
+            let overlap = common.map(|node| Overlap { node, earlier: 0, later: 1 });
+            prop_assert_eq!(Selection::overlaps(&[&a, &b], 20), Vec::from_iter(overlap));
+
+            let mut at_once = a.clone();
+            at_once.set_each(&[(2..4, selected), (4..9, true)], 24);
+            let mut one_by_one = a;
+            one_by_one.set(2..4, selected, 24);
+            one_by_one.set(4..9, true, 24);
+            prop_assert_eq!(at_once, one_by_one);
+        }
+
         #[test]
         fn text_round_trips(nodes in proptest::collection::vec(0_u32..50, 0..20)) {
             let selection = Selection::of_nodes(nodes.clone());

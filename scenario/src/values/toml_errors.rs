@@ -36,11 +36,21 @@ impl Diagnostic {
         found: &str,
         known: impl IntoIterator<Item = &'k str> + Clone,
     ) -> Self {
-        let unknown = match nearest(found, known.clone()) {
-            Some(meant) => Self::new(span, what).label(format!("did you mean `{meant}`?")),
-            None => Self::new(span, what),
-        };
-        unknown.note(format!("allowed: {}", known.into_iter().collect::<Vec<_>>().join(", ")))
+        let mut known = known.into_iter();
+        let listed: Vec<_> = known.by_ref().take(MAX_CANDIDATES).collect();
+        let more = if known.next().is_some() { ", and more" } else { "" };
+
+        let unknown = Self::new(span, what).note(format!("allowed: {}{more}", listed.join(", ")));
+        match nearest(found, listed) {
+            Some(meant) => unknown.label(format!("did you mean `{meant}`?")),
+            None => unknown,
+        }
+    }
+
+    /// A syntax error in a text that begins at `start`.
+    pub(crate) fn syntax(error: &toml::de::Error, start: usize) -> Self {
+        let span = error.span().unwrap_or(0..0);
+        Self::new(start + span.start..start + span.end, "invalid TOML").label(error.message().replace('\n', "; "))
     }
 
     /// Sets the text beside the caret.
@@ -92,6 +102,13 @@ impl Diagnostic {
 /// Mistakes of a file that are shown. More than these usually have the same cause.
 const SHOWN: usize = 20;
 
+/// Names that are listed for an unknown one, and compared with it. A file can have as many unknown names as known ones, so without
+/// a limit the time would be quadratic.
+pub(crate) const MAX_CANDIDATES: usize = 200;
+
+/// Longest name for which another one is suggested, in characters. A comparison takes time in proportion to the square.
+const MAX_COMPARED: usize = 64;
+
 /// Longest line that is shown, in characters.
 const WIDTH: usize = 160;
 
@@ -114,6 +131,14 @@ impl Report {
         self.0.borrow_mut().push(diagnostic);
     }
 
+    pub(crate) fn add_all(&self, diagnostics: Vec<Diagnostic>) {
+        self.0.borrow_mut().extend(diagnostics);
+    }
+
+    pub(crate) fn into_diagnostics(self) -> Vec<Diagnostic> {
+        self.0.into_inner()
+    }
+
     pub fn len(&self) -> usize {
         self.0.borrow().len()
     }
@@ -129,10 +154,7 @@ impl Report {
         }
         let ends: Vec<usize> = source.match_indices('\n').map(|(at, _)| at).collect();
         let line = |at: usize| ends.partition_point(|end| *end < at);
-        let syntax = errors.iter().map(|error| {
-            Diagnostic::new(error.span().unwrap_or(0..0), "invalid TOML").label(error.message().replace('\n', "; "))
-        });
-        let syntax: Vec<_> = syntax.collect();
+        let syntax: Vec<_> = errors.iter().map(|error| Diagnostic::syntax(error, 0)).collect();
         let broken: SmallSet<usize> = syntax.iter().map(|error| line(error.span.start)).collect();
         let others = self.0.get_mut();
         others.retain(|other| !other.may_follow && !broken.contains(&line(other.span.start)));
@@ -191,6 +213,9 @@ pub fn nearest<'a>(found: &str, known: impl IntoIterator<Item = &'a str>) -> Opt
     let normalize = |name: &str| name.to_lowercase().replace('_', "-");
     let found = normalize(found);
     let length = found.chars().count();
+    if length > MAX_COMPARED {
+        return None;
+    }
     let limit = (length / 3).max(1);
     // Names of very different lengths are not compared, since that takes time proportional to both.
     let candidates = known.into_iter().filter(|name| name.chars().count().abs_diff(length) <= limit);
@@ -256,5 +281,16 @@ mod tests {
         assert_eq!(near("moon"), None);
         assert_eq!(near(""), None);
         assert_eq!(near(&"x".repeat(100_000)), None);
+    }
+
+    #[test]
+    fn work_for_an_unknown_name_has_a_limit() {
+        let endless = Diagnostic::unknown(0..0, "unknown", "nmae", std::iter::repeat("name"));
+        assert_eq!(endless.label, "did you mean `name`?");
+        assert!(endless.note.ends_with("name, and more"), "{}", endless.note);
+
+        let long = "x".repeat(MAX_COMPARED + 1);
+        assert_eq!(nearest(&long[1..], [&*long]), Some(&*long));
+        assert_eq!(nearest(&long, [&*long]), None);
     }
 }

@@ -2,7 +2,7 @@
 //! misspelled name is taken for the nearest one, and a wrong value is left out.
 
 use super::names::NodeNames;
-use crate::preset::format::schema::{Variant, is_free_table, names};
+use crate::preset::format::schema::{Variant, is_free_table, keys, names};
 use crate::preset::renamed::current_value;
 use crate::values::format::plural;
 use crate::values::toml_errors::{Diagnostic, Report, Span, describe, nearest, number, whole};
@@ -228,17 +228,6 @@ impl<'a> Checker<'a> {
             _ => self.value(schema, key, "", item),
         }
     }
-}
-
-/// The keys of all variants of a table.
-pub(super) fn keys<'s>(variants: &[Variant<'s>]) -> Vec<&'s str> {
-    let mut keys = Vec::new();
-    for (key, _) in variants.iter().flat_map(|variant| variant.properties()) {
-        if !keys.contains(&key) {
-            keys.push(key);
-        }
-    }
-    keys
 }
 
 /// A key that belongs to another variant.

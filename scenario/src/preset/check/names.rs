@@ -3,8 +3,9 @@
 use super::document::SpannedValue;
 use crate::topology::NetworkFile;
 use crate::values::Selection;
-use crate::values::toml_errors::{Diagnostic, Report, Span, describe, nearest};
-use std::ops::RangeInclusive;
+use crate::values::toml_errors::{Diagnostic, MAX_CANDIDATES, Report, Span, describe, nearest};
+use std::cell::OnceCell;
+use std::collections::BTreeMap;
 
 /// What the names of nodes mean in a preset.
 #[derive(Debug, Default)]
@@ -16,7 +17,10 @@ pub(super) struct NodeNames {
     pub complete: bool,
     /// The file that names the nodes, if there is one.
     pub network: Option<NetworkFile>,
+    /// In the order of their definitions, in which errors list them.
     named: Vec<(String, Selection)>,
+    /// Where each name is in `named`.
+    positions: BTreeMap<String, usize>,
 }
 
 impl NodeNames {
@@ -28,18 +32,19 @@ impl NodeNames {
     /// Defines a name. Returns false if it is invalid, taken, or the name of a node.
     pub(super) fn add(&mut self, name: &str, nodes: Selection) -> bool {
         let valid = !name.is_empty() && name.chars().all(|c| c.is_ascii_alphanumeric() || matches!(c, '-' | '_'));
-        let free = valid && name.parse::<Selection>().is_err() && !self.named.iter().any(|(known, _)| known == name);
+        let free = valid && name.parse::<Selection>().is_err() && !self.positions.contains_key(name);
         if free {
+            self.positions.insert(name.to_owned(), self.named.len());
             self.named.push((name.to_owned(), nodes));
         }
         free
     }
 
     /// Defines `honest` and `adversaries`.
-    pub(super) fn add_roles(&mut self, is_adversary: impl Fn(u32) -> bool) {
-        let (adversaries, honest): (Vec<_>, Vec<_>) = (0..self.count.unwrap_or_default()).partition(|node| is_adversary(*node));
-        self.add("adversaries", Selection::of_nodes(adversaries));
-        self.add("honest", Selection::of_nodes(honest));
+    pub(super) fn add_roles(&mut self, adversaries: Selection) {
+        let honest = Selection::All.without(&adversaries, self.count.unwrap_or_default());
+        self.add("adversaries", adversaries);
+        self.add("honest", honest);
     }
 
     /// The nodes that a string or an array of strings selects; `None` after a report, or if they cannot be determined.
@@ -51,11 +56,14 @@ impl NodeNames {
                 report.add(self.unknown(text.span(), &describe(text.get_ref())));
                 return None;
             };
+            let clamped = OnceCell::new();
             for name in names.split(',').map(str::trim) {
-                match self.ranges(report, text, name) {
+                match self.ranges(report, text, name, &clamped) {
                     Some(Selection::All) => return Some(Selection::All),
                     Some(Selection::Some(more)) => {
-                        selected = selected.map(|ranges: Vec<RangeInclusive<u32>>| [ranges, more].concat())
+                        if let Some(ranges) = &mut selected {
+                            ranges.extend(more);
+                        }
                     }
                     None => selected = None,
                 }
@@ -79,17 +87,24 @@ impl NodeNames {
         selection.single()
     }
 
-    fn ranges(&self, report: &Report, text: &SpannedValue<'_>, name: &str) -> Option<Selection> {
+    /// The nodes of one `name` in `text`. All its names share `clamped`, which is the text without the nodes that don't exist.
+    fn ranges(
+        &self,
+        report: &Report,
+        text: &SpannedValue<'_>,
+        name: &str,
+        clamped: &OnceCell<Option<String>>,
+    ) -> Option<Selection> {
         let span = text.span();
-        if let Some((_, nodes)) = self.named.iter().find(|(known, _)| known == name) {
-            return Some(nodes.clone());
+        if let Some(position) = self.positions.get(name) {
+            return Some(self.named[*position].1.clone());
         }
         if let Some(node) = self.network.as_ref().and_then(|network| network.find(name)) {
             return Some(node.into());
         }
         let Ok(selection) = name.parse::<Selection>() else {
             if self.complete {
-                let known = self.named.iter().map(|(name, _)| name.as_str()).chain(["all", "none"]);
+                let known = self.candidates().chain(["all", "none"]);
                 let unknown = self.unknown(span, &format!("{name:?}"));
                 report.add(match nearest(name, known) {
                     Some(meant) => unknown.label(format!("did you mean `{meant}`?")),
@@ -102,13 +117,18 @@ impl NodeNames {
             && highest >= count
         {
             let mut missing = Diagnostic::new(span, format!("there is no n{highest}"));
-            if let Some(Ok(whole)) = text.get_ref().as_str().map(str::parse::<Selection>) {
-                missing = missing.clamped(Selection::of_nodes(whole.iter(count)).to_string());
+            if let Some(clamped) = clamped.get_or_init(|| clamp(text, count)) {
+                missing = missing.clamped(clamped.clone());
             }
             report.add(missing.label(format!("the last node is n{}", count.saturating_sub(1))).follows());
             return None;
         }
         Some(selection)
+    }
+
+    /// The names that an error lists or suggests.
+    fn candidates(&self) -> impl Iterator<Item = &str> {
+        self.named.iter().take(MAX_CANDIDATES).map(|(name, _)| name.as_str())
     }
 
     fn unknown(&self, span: Span, found: &str) -> Diagnostic {
@@ -119,8 +139,17 @@ impl NodeNames {
             Some(count) => allowed.push(format!("n0 to n{0}, ranges such as n0..n{0}", count - 1)),
             None => allowed.push("n2, ranges such as n0..n3".to_owned()),
         }
-        allowed.extend(self.named.iter().map(|(name, _)| name.clone()));
+        allowed.extend(self.candidates().map(str::to_owned));
+        if self.named.len() > MAX_CANDIDATES {
+            allowed.push("and more".to_owned());
+        }
         let note = format!("allowed: {}; several are separated by commas", allowed.join(", "));
         Diagnostic::new(span, format!("{found} names no nodes")).note(note)
     }
+}
+
+/// A text that selects only nodes by their numbers, reduced to the first `count` nodes.
+fn clamp(text: &SpannedValue<'_>, count: u32) -> Option<String> {
+    let selection: Selection = text.get_ref().as_str()?.parse().ok()?;
+    Some(Selection::union(&[&selection], count).to_string())
 }

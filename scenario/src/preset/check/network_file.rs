@@ -1,67 +1,15 @@
-//! A preset and network files: the names and warnings that follow from its file, and its own network as one.
+//! Warnings about the network file of a preset.
 
 use super::document::SpannedValue;
 use super::similar_names::similar_names;
 use super::{Reader, key_span};
-use crate::preset::Preset;
-use crate::preset::model::link_table::LinkTable;
 use crate::topology::formats::{self, Conditions, Link, Network};
-use crate::topology::{Layout, NetworkFile, Topology, components};
+use crate::topology::{NetworkFile, Topology, components};
 use crate::values::format;
 use crate::values::toml_errors::Diagnostic;
-use crate::values::units::UNLIMITED;
-use rumormill_node::link::{LinkConditions, MILLION};
 
 /// Pairs of similar names that get a warning each. More would hide the other warnings.
 const SIMILAR_PAIRS: usize = 5;
-
-impl Preset {
-    /// The name of a node on the dashboard.
-    pub fn node_name(&self, node: u32) -> String {
-        let in_group = self.group(node).and_then(|group| group.names.get((node - group.first) as usize).cloned());
-        in_group.or_else(|| self.topology.file()?.name(node)).unwrap_or_else(|| format!("n{node}"))
-    }
-
-    /// Where the dashboard draws the nodes.
-    pub fn layout(&self) -> Layout {
-        let count = self.nodes.count;
-        let regions = self.topology.regions().iter().map(|region| (&*region.name, region.nodes.iter(count).collect()));
-        let mut groups: Vec<(&str, Vec<u32>)> = regions.collect();
-        // The links of nodes that look for peers are not known yet, but who they are is.
-        if groups.is_empty() && self.nodes.seek_peers() {
-            groups.extend(self.nodes.groups.iter().map(|group| (&*group.name, group.nodes().collect())));
-        }
-        Layout::new(&self.topology, count, || self.edges(), &groups)
-    }
-
-    /// The nodes and links of this preset, with the conditions that they have while no fault is active.
-    pub fn to_network(&self) -> Network {
-        let table = LinkTable::new(self);
-        let conditions = |from, to| {
-            let LinkConditions { latency, jitter, loss, bandwidth, cut, .. } = table.conditions(from, to);
-            let loss = if cut { MILLION } else { loss };
-            Conditions {
-                latency: Some(latency),
-                jitter: Some(jitter).filter(|jitter| !jitter.is_zero()),
-                loss: Some(loss).filter(|loss| *loss > 0),
-                bandwidth,
-            }
-        };
-        // With groups, a name in the file can be that of another node.
-        let file = self.topology.file().filter(|file| file.count() == self.nodes.count);
-        let name = |index| Some(file?.node(index)?.name.clone());
-        let node = |index| formats::Node {
-            name: name(index).unwrap_or_else(|| self.node_name(index)),
-            region: self.topology.region(index).map(|region| region.name.clone()),
-            hash_power: self.hash_rate(index).map(|rate| rate as f64),
-            upload: self.settings(index).bandwidth.or(self.relay.bandwidth).filter(|rate| *rate != UNLIMITED),
-            download: self.settings(index).download.filter(|rate| *rate != UNLIMITED),
-            place: None,
-        };
-        let links = self.edges().into_iter().map(|(a, b)| Link { ends: (a, b), there: conditions(a, b), back: conditions(b, a) });
-        Network { nodes: (0..self.nodes.count).map(node).collect(), links: links.collect(), unused: Vec::new() }
-    }
-}
 
 /// Warnings about values that only some nodes or links have. The others fall back to a default, which is easy to miss.
 fn missing_values(topology: &Topology, file: &NetworkFile) -> Vec<(String, &'static str)> {
@@ -145,9 +93,9 @@ impl Reader<'_, '_> {
 
 #[cfg(test)]
 mod tests {
-    use super::*;
-    use crate::preset::{EngineKind, PresetError};
+    use crate::preset::{EngineKind, Preset, PresetError};
     use crate::report::preset_hash;
+    use rumormill_node::link::LinkConditions;
     use std::time::Duration;
 
     /// Reads a preset with a network file that has this text, and with more lines.

@@ -1,78 +1,163 @@
-//! Checks of a timeline that a schema cannot express.
+//! Reads the timeline: faults at fixed and at random times, scenes, and entries that wait for an event.
 
-use super::document::{SpannedValue, keys};
-use super::{Reader, items, key_span, value_span};
+use super::document::SpannedValue;
+use super::{Reader, items, key_span, value_span, without_tables};
 use crate::limits::MAX_MESHED;
-use crate::preset::format::schema::{Variant, fault_schema};
+use crate::preset::format::schema::{Variant, fault_schema, keys};
 use crate::preset::model::claim::Claim;
+use crate::preset::model::timeline::TimelineItem;
 use crate::preset::model::variable::{Variable, fill};
-use crate::preset::{FaultRate, Nodes, Objection, RandomFault, Scene, StagePanel, TimedFault, TimelineEntry, Trigger, When};
+use crate::preset::{
+    FaultContext, FaultRate, Moment, Nodes, Objection, RandomFault, Scene, StagePanel, TimedFault, TimelineEntry, Trigger, When,
+};
 use crate::values::exact;
 use crate::values::toml_errors::{Diagnostic, Span, nearest};
+use rumormill_node::shared_sort::SharedSort;
 use rumormill_node::small_set::SmallSet;
-use std::collections::BTreeSet;
+use std::collections::BTreeMap;
 
-impl Reader<'_, '_> {
-    /// Checks the faults of all kinds of entries. `edges` are the links of the topology, if they are known.
-    pub(super) fn check_faults(
-        &self,
-        timed: &[(TimelineEntry, &SpannedValue<'_>)],
-        random: &[(RandomFault, &SpannedValue<'_>)],
-        triggers: &[(Trigger, &SpannedValue<'_>)],
-        nodes: &Nodes,
-        mut edges: Option<Vec<(u32, u32)>>,
-    ) {
-        let triggered = || triggers.iter().filter_map(|(trigger, table)| Some((trigger.fault.as_ref()?, *table)));
+/// The timeline as a preset has it.
+pub(super) struct Timeline {
+    pub faults: Vec<TimelineEntry>,
+    pub random_faults: Vec<RandomFault>,
+    pub story: Vec<Moment>,
+    pub triggers: Vec<Trigger>,
+}
+
+/// The same in the order of the file, and with the tables at which mistakes are reported.
+#[derive(Default)]
+struct WrittenTimeline<'d, 'i> {
+    faults: Vec<(TimelineEntry, &'d SpannedValue<'i>)>,
+    random: Vec<(RandomFault, &'d SpannedValue<'i>)>,
+    story: Vec<Moment>,
+    triggers: Vec<(Trigger, &'d SpannedValue<'i>)>,
+}
+
+impl<'d, 'i> Reader<'d, 'i> {
+    /// `joins` are the entries with which groups join. `edges` are the links of the topology, if they are known.
+    pub(super) fn read_timeline(
+        &mut self,
+        nodes: Option<&Nodes>,
+        joins: Vec<TimelineEntry>,
+        edges: Option<Vec<(u32, u32)>>,
+    ) -> Timeline {
+        let items = self.read_list_with_added_nodes("timeline");
+        let written = self.split_timeline(items);
+        self.check_triggers(&written.triggers);
+        if let Some(nodes) = nodes {
+            self.check_faults(&written, nodes, edges);
+        }
+
+        let WrittenTimeline { faults, random, mut story, triggers } = written;
+        let mut faults = [joins, without_tables(faults)].concat();
+        faults.shared_sort_by_key(|entry| entry.at);
+        story.shared_sort_by_key(|moment| moment.at);
+        Timeline { faults, random_faults: without_tables(random), story, triggers: without_tables(triggers) }
+    }
+
+    pub(super) fn read_headline(&self) -> Option<String> {
+        let headline: String = self.read("headline")?;
+        self.check_variables(&headline, Some(When::Time), &self.node("headline")?.span());
+        Some(headline)
+    }
+
+    /// Separates the faults, the random ones, and the scenes of the story.
+    fn split_timeline(&self, items: Vec<(TimelineItem, &'d SpannedValue<'i>)>) -> WrittenTimeline<'d, 'i> {
+        let mut parts = WrittenTimeline::default();
+        for (item, table) in items {
+            let (TimelineItem::When(Trigger { scene, .. })
+            | TimelineItem::Random { scene, .. }
+            | TimelineItem::Once { scene, .. }) = &item;
+            table.get_ref().get("stage").into_iter().for_each(|written| self.check_stage(&scene.stage, written));
+            let when = if let TimelineItem::When(trigger) = &item { trigger.when } else { When::Time };
+            self.check_claims(&scene.claims, when, table);
+            let (at, fault, name, scene) = match item {
+                TimelineItem::Random { enabled: false, .. } => continue,
+                TimelineItem::Random { fault, name, scene, .. } => {
+                    let at = fault.at;
+                    parts.random.push((fault, table));
+                    (at, None, name, scene)
+                }
+                TimelineItem::When(trigger) => {
+                    parts.triggers.push((trigger, table));
+                    continue;
+                }
+                TimelineItem::Once { fault: None, name: None, scene, .. } if scene == Scene::default() => {
+                    self.mistake(table.span(), "nothing happens in this entry", "add a `fault` or a `note`");
+                    continue;
+                }
+                TimelineItem::Once { at, fault, name, scene } => (at, fault, name, scene),
+            };
+            if let Some(note) = &scene.note {
+                self.check_variables(note, None, &value_span(table, "note"));
+            }
+            parts.triggers.extend(name.map(|name| (Trigger::named_time(name, at), table)));
+            parts.faults.extend(fault.map(|fault| (TimelineEntry { at, fault }, table)));
+            parts.story.extend((scene != Scene::default()).then_some(Moment { at, scene }));
+        }
+        parts
+    }
+
+    /// Checks the faults of all kinds of entries.
+    fn check_faults(&self, written: &WrittenTimeline<'_, '_>, nodes: &Nodes, mut edges: Option<Vec<(u32, u32)>>) {
+        let triggered = written.triggers.iter().filter_map(|(trigger, table)| Some((trigger.fault.as_ref()?, *table)));
         if let Some(edges) = &mut edges {
-            let faults = timed.iter().map(|(entry, _)| &entry.fault).chain(triggered().map(|(fault, _)| fault));
+            let faults = written.faults.iter().map(|(entry, _)| &entry.fault).chain(triggered.clone().map(|(fault, _)| fault));
             edges.extend(faults.flat_map(|fault| fault.kind.new_links(nodes.count)));
         }
-        self.check_timeline(timed, nodes, edges.as_deref());
-        self.check_random_faults(random, nodes, edges.as_deref());
-        for (fault, table) in triggered() {
-            self.check_fault(fault, table.get_ref().get("fault").unwrap_or(table), nodes, edges.as_deref());
+
+        let context = FaultContext::new(nodes, edges.as_deref());
+        self.check_timed_faults(&written.faults, &context);
+        self.check_random_faults(&written.random, &context);
+        for (fault, table) in triggered {
+            self.check_fault(fault, table.get_ref().get("fault").unwrap_or(table), &context);
         }
     }
 
-    /// Checks the entries with `when`, and the values that they and the headline name.
-    pub(super) fn check_story(&self, triggers: &[(Trigger, &SpannedValue<'_>)], headline: Option<&String>) {
-        // An entry with a mistake is missing among `triggers`, but its name is no further mistake.
-        let entries = self.node("timeline").and_then(|list| list.get_ref().as_array()).into_iter().flat_map(|list| list.iter());
-        let written: SmallSet<_> = entries.filter_map(|entry| entry.get_ref().get("name")?.get_ref().as_str()).collect();
-        let names = || triggers.iter().filter_map(|(trigger, _)| trigger.name.as_deref());
-        let follows = |name: &&str| triggers.iter().find(|(other, _)| other.name.as_deref() == Some(*name))?.0.after.as_deref();
-        let mut earlier = BTreeSet::new();
-        for (trigger, table) in triggers {
-            if let Some(after) = trigger.after.as_deref().filter(|after| !written.contains(after)) {
-                let what = format!("no entry is named {after:?}");
-                self.report.add(Diagnostic::unknown(value_span(table, "after"), what, after, names()).follows());
-            }
-            let mut awaited = std::iter::successors(trigger.after.as_deref(), follows).take(triggers.len());
-            if awaited.any(|name| trigger.name.as_deref() == Some(name)) {
-                self.mistake(value_span(table, "after"), "this entry never occurs", "`after` leads back to it");
-            }
-            if let Some(before) = trigger.before.as_deref().filter(|before| !written.contains(before)) {
-                let what = format!("no entry is named {before:?}");
-                self.report.add(Diagnostic::unknown(value_span(table, "before"), what, before, names()).follows());
-            }
-            if trigger.before.is_some() && trigger.before == trigger.after {
-                self.mistake(value_span(table, "before"), "this entry never occurs", "`after` names the same entry");
-            }
-            if let Some(name) = trigger.name.as_deref().filter(|name| !earlier.insert(*name)) {
-                self.mistake(value_span(table, "name"), format!("two entries are named {name:?}"), "choose another name");
-            }
-            if trigger.fault.is_none() && trigger.name.is_none() && trigger.scene == Scene::default() {
-                self.mistake(table.span(), "nothing happens in this entry", "add a `fault` or a `note`");
-            }
-            if trigger.repeat && trigger.when == When::Time {
-                self.mistake(key_span(table, "repeat"), "a time does not repeat", "use `every` for a fault at random times");
-            }
-            if let Some(note) = &trigger.scene.note {
-                self.check_variables(note, Some(trigger.when), &value_span(table, "note"));
+    /// Checks the entries with `when` or a name, and how they wait for each other.
+    fn check_triggers(&self, triggers: &[(Trigger, &SpannedValue<'_>)]) {
+        let mut first_named: BTreeMap<&str, usize> = BTreeMap::new();
+        for (position, (trigger, _)) in triggers.iter().enumerate() {
+            if let Some(name) = &trigger.name {
+                first_named.entry(name).or_insert(position);
             }
         }
-        if let Some((text, written)) = headline.zip(self.node("headline")) {
-            self.check_variables(text, Some(When::Time), &written.span());
+        let awaited: Vec<_> = triggers.iter().map(|(trigger, _)| first_named.get(trigger.after.as_deref()?).copied()).collect();
+        let is_in_cycle = find_cycles(&awaited);
+
+        // An entry with a mistake is missing among `triggers`, but its name is no further mistake.
+        let written: SmallSet<_> =
+            self.timeline_tables().filter_map(|entry| entry.get_ref().get("name")?.get_ref().as_str()).collect();
+        let names: Vec<_> = triggers.iter().filter_map(|(trigger, _)| trigger.name.as_deref()).collect();
+        for (position, (trigger, table)) in triggers.iter().enumerate() {
+            for (key, other) in [("after", &trigger.after), ("before", &trigger.before)] {
+                if let Some(other) = other.as_deref().filter(|other| !written.contains(other)) {
+                    let what = format!("no entry is named {other:?}");
+                    self.report.add(Diagnostic::unknown(value_span(table, key), what, other, names.iter().copied()).follows());
+                }
+            }
+            if is_in_cycle[position] {
+                self.mistake(value_span(table, "after"), "this entry never occurs", "`after` leads back to it");
+            }
+            if let Some(name) = trigger.name.as_deref().filter(|name| first_named.get(name) != Some(&position)) {
+                self.mistake(value_span(table, "name"), format!("two entries are named {name:?}"), "choose another name");
+            }
+            self.check_trigger(trigger, table);
+        }
+    }
+
+    fn check_trigger(&self, trigger: &Trigger, table: &SpannedValue<'_>) {
+        if trigger.before.is_some() && trigger.before == trigger.after {
+            self.mistake(value_span(table, "before"), "this entry never occurs", "`after` names the same entry");
+        }
+        if trigger.fault.is_none() && trigger.name.is_none() && trigger.scene == Scene::default() {
+            self.mistake(table.span(), "nothing happens in this entry", "add a `fault` or a `note`");
+        }
+        if trigger.repeat && trigger.when == When::Time {
+            self.mistake(key_span(table, "repeat"), "a time does not repeat", "use `every` for a fault at random times");
+        }
+        if let Some(note) = &trigger.scene.note {
+            self.check_variables(note, Some(trigger.when), &value_span(table, "note"));
         }
     }
 
@@ -92,7 +177,7 @@ impl Reader<'_, '_> {
     }
 
     /// Checks the `if` of an entry that waits for `when`.
-    pub(super) fn check_claims(&self, claims: &[String], when: When, entry: &SpannedValue<'_>) {
+    fn check_claims(&self, claims: &[String], when: When, entry: &SpannedValue<'_>) {
         for (text, written) in claims.iter().zip(items(Some(entry), "if")) {
             let claim = match text.parse::<Claim>() {
                 Ok(claim) => claim,
@@ -109,7 +194,7 @@ impl Reader<'_, '_> {
     }
 
     /// Checks the placeholders in a text. `when` is `None` for a note at a fixed time, where releases have accepted any braces.
-    pub(super) fn check_variables(&self, text: &str, when: Option<When>, span: &Span) {
+    fn check_variables(&self, text: &str, when: Option<When>, span: &Span) {
         let of_event = when.unwrap_or_default().variables();
         let is_known = |name: &&str| Variable::named(name).is_some_and(|known| known.is_available(of_event));
         let known = Variable::names().filter(is_known);
@@ -124,11 +209,11 @@ impl Reader<'_, '_> {
         });
     }
 
-    fn check_timeline(&self, entries: &[(TimelineEntry, &SpannedValue<'_>)], nodes: &Nodes, edges: Option<&[(u32, u32)]>) {
+    fn check_timed_faults(&self, entries: &[(TimelineEntry, &SpannedValue<'_>)], context: &FaultContext<'_>) {
         for (TimelineEntry { at, fault }, table) in entries {
             self.check_within_run(table, "at", *at);
             let Some(table) = table.get_ref().get("fault") else { continue };
-            self.check_fault(fault, table, nodes, edges);
+            self.check_fault(fault, table, context);
             if fault.kind.can_be_undone()
                 && let (Some(duration), Some(end)) = (fault.duration, self.duration)
                 && *at <= end
@@ -141,7 +226,7 @@ impl Reader<'_, '_> {
         }
     }
 
-    fn check_random_faults(&self, faults: &[(RandomFault, &SpannedValue<'_>)], nodes: &Nodes, edges: Option<&[(u32, u32)]>) {
+    fn check_random_faults(&self, faults: &[(RandomFault, &SpannedValue<'_>)], context: &FaultContext<'_>) {
         for (RandomFault { at, rate, until, fault }, table) in faults {
             self.check_within_run(table, "at", *at);
             until.iter().for_each(|until| self.check_within_run(table, "until", *until));
@@ -160,13 +245,13 @@ impl Reader<'_, '_> {
                 self.mistake(key_span(table, "session"), "`session` cannot be used with `partition`", label);
             }
             if let Some(table) = table.get_ref().get("fault") {
-                self.check_fault(fault, table, nodes, edges);
+                self.check_fault(fault, table, context);
             }
         }
     }
 
-    fn check_fault(&self, fault: &TimedFault, table: &SpannedValue<'_>, nodes: &Nodes, edges: Option<&[(u32, u32)]>) {
-        for objection in fault.objections(nodes, edges) {
+    fn check_fault(&self, fault: &TimedFault, table: &SpannedValue<'_>, context: &FaultContext<'_>) {
+        for objection in fault.objections(context) {
             match objection {
                 Objection::CannotBeUndone => {
                     let label = if fault.kind.is_edit() { "remove `for`" } else { "remove `for`, and add a `kill` or a `leave`" };
@@ -201,5 +286,42 @@ impl Reader<'_, '_> {
                 }
             }
         }
+    }
+}
+
+/// Which entries wait for themselves, if each waits for the one at the position in `awaited`.
+///
+/// A walk from each entry ends at the first one that any walk has visited. If that was the same walk, it has gone around a cycle.
+fn find_cycles(awaited: &[Option<usize>]) -> Vec<bool> {
+    let mut visited_by = vec![None; awaited.len()];
+    let mut is_in_cycle = vec![false; awaited.len()];
+    for walk in 0..awaited.len() {
+        let mut next = Some(walk);
+        while let Some(entry) = next
+            && visited_by[entry].is_none()
+        {
+            visited_by[entry] = Some(walk);
+            next = awaited[entry];
+        }
+
+        while let Some(entry) = next
+            && visited_by[entry] == Some(walk)
+            && !is_in_cycle[entry]
+        {
+            is_in_cycle[entry] = true;
+            next = awaited[entry];
+        }
+    }
+    is_in_cycle
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn entry_that_only_leads_to_a_cycle_is_not_in_it() {
+        let awaited = [Some(1), Some(2), Some(1), Some(2), None, Some(4), Some(6)];
+        assert_eq!(find_cycles(&awaited), [false, true, true, false, false, false, true]);
     }
 }

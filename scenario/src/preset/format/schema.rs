@@ -1,8 +1,7 @@
 //! The JSON schema of preset files, derived from the types in [`file_format`](crate::preset::model::file_format). Editors complete and check with it, and so
 //! do [`check`](crate::preset::check) and [`write`](super::write).
 
-use crate::preset::Preset;
-use crate::preset::read::draw;
+use crate::preset::{DRAW_TABLE, Preset};
 use crate::values::units::Unit;
 use schemars::generate::SchemaSettings;
 use serde_json::{Map, Value, json};
@@ -39,7 +38,12 @@ pub(crate) fn derived_schema() -> &'static Value {
         let mut schema = settings.into_generator().into_root_schema_for::<Preset>().to_value();
         schema["title"] = json!("Rumormill preset");
         simplify(&mut schema);
-        schema["properties"][draw::TABLE] = draw::schema();
+        // No type has this table, because its keys depend on the rest of the file.
+        schema["properties"][DRAW_TABLE] = json!({
+            "description": "Values that each seed draws from a list. The keys are paths, as for `--set`.",
+            "type": "object",
+            "additionalProperties": true,
+        });
         schema
     });
     &SCHEMA
@@ -162,6 +166,17 @@ impl<'s> Variant<'s> {
     pub(crate) fn tag(self) -> Option<(&'s str, &'s str)> {
         self.properties().find_map(|(key, property)| Some((key, property.get("const")?.as_str()?)))
     }
+}
+
+/// The keys of all variants of a table.
+pub(crate) fn keys<'s>(variants: &[Variant<'s>]) -> Vec<&'s str> {
+    let mut keys = Vec::new();
+    for (key, _) in variants.iter().flat_map(|variant| variant.properties()) {
+        if !keys.contains(&key) {
+            keys.push(key);
+        }
+    }
+    keys
 }
 
 /// Whether it is a table with any keys and values.

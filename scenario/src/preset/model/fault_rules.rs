@@ -8,7 +8,8 @@ use crate::limits::{
     MAX_BANDWIDTH, MAX_CLOCK_SKEW, MAX_DURATION, MAX_HASH_POWER, MAX_LATENCY, MAX_MESHED, MAX_MINED_BLOCKS, MAX_RACE_BLOCKS,
     MIN_BANDWIDTH, MIN_CLOCK_SKEW, MIN_FAULT_DURATION,
 };
-use crate::values::{LinkChange, Selection, connects, exact};
+use crate::topology::Neighbors;
+use crate::values::{LinkChange, Overlap, Selection, exact};
 use rumormill_node::link::MILLION;
 use std::ops::RangeInclusive;
 use std::time::Duration;
@@ -35,6 +36,24 @@ pub(crate) enum Objection<'f> {
     SeparatesNothing,
     /// A value is wrong: its key, what is wrong, and what helps.
     Value(&'static str, String, &'static str),
+}
+
+/// What the rules need to know of a preset, computed once for all its faults.
+pub(crate) struct FaultContext<'p> {
+    nodes: &'p Nodes,
+    seek_peers: bool,
+    neighbors: Option<Neighbors>,
+}
+
+impl<'p> FaultContext<'p> {
+    /// `edges` are its links if they are known, including those of nodes that the timeline adds.
+    pub(crate) fn new(nodes: &'p Nodes, edges: Option<&[(u32, u32)]>) -> Self {
+        let neighbors = edges.map(|edges| {
+            let highest = edges.iter().map(|(a, b)| *a.max(b)).max().unwrap_or_default();
+            Neighbors::new(edges, highest.saturating_add(1))
+        });
+        Self { nodes, seek_peers: nodes.seek_peers(), neighbors }
+    }
 }
 
 /// The limits that values were capped at: `latency is at most 1m`.
@@ -99,8 +118,9 @@ impl TimedFault {
         caps.0
     }
 
-    /// Why a preset with these nodes cannot contain the fault. `edges` are its links, if they are known.
-    pub(crate) fn objections(&self, nodes: &Nodes, edges: Option<&[(u32, u32)]>) -> Vec<Objection<'_>> {
+    /// Why a preset cannot contain the fault.
+    pub(crate) fn objections(&self, context: &FaultContext<'_>) -> Vec<Objection<'_>> {
+        let nodes = context.nodes;
         let mut objections = Vec::new();
         if self.duration.is_some() && !self.kind.can_be_undone() {
             objections.push(Objection::CannotBeUndone);
@@ -109,7 +129,7 @@ impl TimedFault {
             let key = if matches!(self.kind, Fault::DoubleSpend { .. }) { "victim" } else { "to" };
             objections.push(Objection::Value(key, format!("n{node} is named twice"), "wanted: two different nodes"));
         }
-        if self.kind.is_partition() && nodes.count > MAX_MESHED && nodes.seek_peers() {
+        if self.kind.is_partition() && nodes.count > MAX_MESHED && context.seek_peers {
             objections.push(Objection::CanBeBypassed);
         }
         match &self.kind {
@@ -125,12 +145,12 @@ impl TimedFault {
                 objections.push(Objection::Value("double_spend", "no node mines".to_owned(), "add `mining` to [nodes]"));
             }
             Fault::Join(joining) => {
-                let running = joining.iter(nodes.count).find(|node| nodes.starts.contains(*node));
+                let running = joining.first_common(&nodes.starts, nodes.count);
                 objections.extend(running.map(Objection::RunsFromStart));
             }
             Fault::Link { change, .. } if *change == LinkChange::default() => objections.push(Objection::ChangesNothing),
-            Fault::Link { from, to, .. } if !nodes.seek_peers() => {
-                let has_link = edges.is_none_or(|edges| edges.iter().any(|pair| connects(from, to, false, *pair)));
+            Fault::Link { from, to, .. } if !context.seek_peers => {
+                let has_link = context.neighbors.as_ref().is_none_or(|neighbors| neighbors.has_link(from, to));
                 objections.extend((!has_link).then_some(Objection::NoLink { from, to }));
             }
             Fault::RandomPartition { groups } if *groups > nodes.count => {
@@ -138,10 +158,9 @@ impl TimedFault {
                 objections.push(Objection::Value("random_partition", what, "wanted: at most the number of nodes"));
             }
             Fault::Partition { groups } => {
-                for (group, members) in groups.iter().enumerate() {
-                    let is_taken = |node: &u32| groups[..group].iter().any(|earlier| earlier.contains(*node));
-                    let taken = members.iter(nodes.count).find(is_taken);
-                    objections.extend(taken.map(|node| Objection::InTwoGroups { node, group }));
+                let selections: Vec<_> = groups.iter().collect();
+                for Overlap { node, later, .. } in Selection::overlaps(&selections, nodes.count) {
+                    objections.push(Objection::InTwoGroups { node, group: later });
                 }
                 if groups.is_empty() || groups.iter().any(|group| group.size(nodes.count) == nodes.count) {
                     objections.push(Objection::SeparatesNothing);

@@ -11,17 +11,16 @@ use super::{
     TransportKind, Trigger,
 };
 use crate::limits::*;
-use crate::topology::{AdditionalLinks, Topology, TopologyTable};
+use crate::topology::{AdditionalLinks, Topology, TopologyTable, add_links};
 use crate::values::units::{UNLIMITED, bandwidth_limit, duration, share, size};
 use crate::values::{LinkChange, Selection, Speed};
 use rand::rngs::ChaCha8Rng;
 use rand::{RngExt, SeedableRng};
 use rumormill_node::chain::SealKind;
 use rumormill_node::chain::limits::{MAX_BLOCK_BYTES, MAX_STREAMS};
-use rumormill_node::link::{LinkConditions, MILLION};
+use rumormill_node::link::LinkConditions;
 use rumormill_node::proto;
 use rumormill_node::sim::Router;
-use rumormill_node::util::derived_seed;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
@@ -130,7 +129,7 @@ pub struct Preset {
     pub needs_protocol: Option<String>,
     /// What its seed has drawn. The other fields have these values, so change the seed with [`Self::with_seed`].
     #[serde(skip)]
-    pub draws: crate::preset::Draws,
+    pub draws: super::Draws,
     /// The panel of the stage that a small screen keeps. Default: the last one.
     pub main_panel: Option<super::PanelKind>,
 }
@@ -188,17 +187,24 @@ impl Nodes {
             group.first = self.count;
             self.count += group.count;
         }
+
+        let mut miners = Vec::new();
+        let mut starters = Vec::new();
         let mut joins = Vec::new();
         for group in &mut self.groups {
-            let mines = group.mining.take().or(group.hash_power.map(|_| true));
-            if let (Some(mines), Some(mining)) = (mines, &mut self.mining) {
-                mining.nodes.set(group.nodes(), mines, self.count);
+            if let Some(mines) = group.mining.take().or(group.hash_power.map(|_| true)) {
+                miners.push((group.nodes(), mines));
             }
             if let Some(at) = group.joins.take() {
-                self.starts.set(group.nodes(), false, self.count);
-                let kind = Fault::Join(Selection::of_nodes(group.nodes()));
+                starters.push((group.nodes(), false));
+                let kind = Fault::Join(Selection::of_range(group.nodes()));
                 joins.push(TimelineEntry { at, fault: TimedFault { kind, duration: None } });
             }
+        }
+
+        self.starts.set_each(&starters, self.count);
+        if let Some(mining) = &mut self.mining {
+            mining.nodes.set_each(&miners, self.count);
         }
         if let Some(mining) = self.mining.as_mut().filter(|mining| mining.tries_per_second == 0) {
             mining.tries_per_second = match engine {
@@ -517,9 +523,9 @@ impl Preset {
 
     /// The links of the topology, and the additional ones.
     pub fn edges(&self) -> Vec<(u32, u32)> {
-        let edges = self.topology.edges(self.nodes.count, self.seed);
-        let more = (0..).zip(&self.additional_links);
-        more.fold(edges, |edges, (position, links)| links.add_to(edges, self.nodes.count, derived_seed(self.seed, position)))
+        let mut edges = self.topology.edges(self.nodes.count, self.seed);
+        add_links(&mut edges, &self.additional_links, self.nodes.count, self.seed);
+        edges
     }
 
     /// Conditions of what `from` sends to `to` while no fault is active. To look up many links, use a `LinkTable`.
@@ -537,30 +543,6 @@ impl Preset {
         let spread = self.links.spread.unwrap_or_default().saturating_mul(self.links.distribution.largest());
         let measured = self.topology.longest_delay();
         latency.saturating_add(jitter).saturating_add(spread).max(measured).saturating_mul(2)
-    }
-
-    /// Hashes per second of a node; `None`: it does not mine.
-    pub fn hash_rate(&self, node: u32) -> Option<u64> {
-        self.exact_hash_rate(node).map(|rate| rate.round().max(1.0) as u64)
-    }
-
-    /// The same before it is rounded, because nodes make whole tries.
-    pub(crate) fn exact_hash_rate(&self, node: u32) -> Option<f64> {
-        let mining = self.nodes.mining.as_ref().filter(|mining| mining.nodes.contains(node))?;
-        if let Some(share) = self.topology.file().and_then(|file| file.hash_power(node)) {
-            let all = u64::from(mining.nodes.size(self.nodes.count)).saturating_mul(mining.tries_per_second);
-            return (share > 0.0).then_some(share * all as f64);
-        }
-        let (sum, others) = self.nodes.hash_power();
-        // Shares that were rounded are scaled.
-        let whole = if others == 0 { sum } else { u64::from(MILLION) };
-        let (power, nodes) = match self.group(node) {
-            Some(Group { hash_power: Some(power), count, .. }) => (u64::from(*power), u64::from(*count)),
-            _ => (whole.saturating_sub(sum), others),
-        };
-        let miners = u64::from(mining.nodes.size(self.nodes.count));
-        let parts = miners.saturating_mul(mining.tries_per_second).saturating_mul(power);
-        Some(parts as f64 / (nodes * whole).max(1) as f64)
     }
 
     pub fn group(&self, node: u32) -> Option<&Group> {

@@ -61,7 +61,7 @@ impl<'p> LinkTable<'p> {
 
 impl LinkRule {
     /// The nodes that it is about, the lower one first, if there are only two.
-    pub(crate) fn pair(&self) -> Option<(u32, u32)> {
+    fn pair(&self) -> Option<(u32, u32)> {
         let (from, to) = (self.from.single()?, self.to.single()?);
         Some((from.min(to), from.max(to)))
     }

@@ -1,130 +1,76 @@
-//! `[draw]`: values that each seed picks from a list, so that a search over seeds also varies the conditions (swarm testing).
+//! The second stage: each seed picks values from the lists in `[draw]`, so that a search over seeds also varies the conditions
+//! (swarm testing).
 //!
-//! The table has the same paths as `--set`, with a list at the end of each. A drawn value is applied like such a change.
+//! The table has the same paths as `--set`, with a list at the end of each. A drawn value is merged like such a change. A value of
+//! `--set` pins its key, whose list is then ignored.
 
-use crate::preset::check::document::SpannedValue;
-use crate::preset::{Preset, PresetError, check};
-use crate::values::toml_errors::{Diagnostic, Report, describe};
+use super::Draft;
+use super::merge::merge_table;
+use super::sources::{Origin, Sources};
+use crate::limits::{CHECKED_DRAWS, MAX_DRAWN_PATH};
+use crate::preset::check::{SpannedValue, suits};
+use crate::preset::format::place::Place;
+use crate::preset::{DRAW_TABLE, Draws, PresetFile, schema};
+use crate::values::toml_errors::{Diagnostic, Report, describe, whole};
 use rumormill_node::shared_sort::SharedSort;
-use serde_json::{Value, json};
+use rumormill_node::small_set::SmallSet;
 use sha2::{Digest, Sha256};
 use std::sync::Arc;
 use toml::Spanned;
 use toml::de::{DeString, DeTable, DeValue};
 
-pub(crate) const TABLE: &str = "draw";
-
 /// These are settled before anything is drawn.
-const FIXED_KEYS: [&str; 4] = ["seed", TABLE, "engine", "transport"];
-
-/// What the seed of a preset has drawn, and from which lists.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Draws {
-    drawn: Vec<String>,
-    lists: Vec<String>,
-    longest_list: usize,
-    /// Another seed has to read the file again.
-    file: Option<Arc<File>>,
-}
-
-#[derive(Debug, PartialEq, Eq)]
-struct File {
-    origin: String,
-    text: String,
-}
-
-impl Draws {
-    /// `picks` has the drawn value of each list. `source` is the file, followed by the changes.
-    pub(crate) fn new(picks: &[Pick<'_, '_>], origin: &str, text: &str, source: &str) -> Self {
-        if picks.is_empty() {
-            return Self::default();
-        }
-
-        let line = |list: &List<'_>, value: &SpannedValue<'_>| {
-            format!("{} = {}", list.name(), source.get(value.span()).unwrap_or_default())
-        };
-        // How often a fault occurs says nothing if it is turned off.
-        let is_moot = |pick: &Pick<'_, '_>| picks.iter().any(|other| other.turns_off(pick.list));
-        Self {
-            drawn: picks.iter().filter(|pick| !is_moot(pick)).map(|pick| line(pick.list, pick.value)).collect(),
-            lists: picks.iter().map(|pick| line(pick.list, &pick.list.values)).collect(),
-            longest_list: picks.iter().map(|pick| pick.list.len()).max().unwrap_or_default(),
-            file: Some(Arc::new(File { origin: origin.to_owned(), text: text.to_owned() })),
-        }
-    }
-
-    pub(crate) fn longest_list(&self) -> usize {
-        self.longest_list
-    }
-
-    /// The drawn values as lines of TOML, such as `nodes.count = 5`.
-    pub fn drawn(&self) -> &[String] {
-        &self.drawn
-    }
-
-    /// The table with the lists that no change has pinned; empty if there are none.
-    pub fn to_toml(&self) -> String {
-        if self.lists.is_empty() { String::new() } else { format!("\n[{TABLE}]\n{}\n", self.lists.join("\n")) }
-    }
-}
-
-impl Preset {
-    /// The same preset with another seed, and with the values that this seed draws.
-    ///
-    /// # Errors
-    /// The drawn values don't fit together.
-    pub fn with_seed(&self, seed: u64) -> Result<Self, PresetError> {
-        let Some(file) = &self.draws.file else { return Ok(Self { seed, ..self.clone() }) };
-        let drawn = check::read_with(&self.name, &file.origin, &file.text, &self.changes, Choice::OfSeed(seed))?;
-        Ok(Self { seed, engine: self.engine, transport: self.transport, ..drawn })
-    }
-}
-
-/// The part of the JSON schema for the table, whose keys depend on the rest of the file.
-pub(crate) fn schema() -> Value {
-    json!({
-        "description": "Values that each seed draws from a list. The keys are paths, as for `--set`.",
-        "type": "object",
-        "additionalProperties": true,
-    })
-}
+const FIXED_KEYS: [&str; 4] = ["seed", DRAW_TABLE, "engine", "transport"];
 
 /// How values are picked.
 #[derive(Clone, Copy)]
-pub(crate) enum Choice {
+pub(super) enum Choice {
     OfOwnSeed,
     OfSeed(u64),
     /// The value at this position in each list, or else its last one.
     At(usize),
 }
 
-/// The values from which one key is drawn.
-pub(crate) struct List<'i> {
-    path: Vec<Spanned<DeString<'i>>>,
-    /// An array that isn't empty.
-    values: SpannedValue<'i>,
-}
-
-pub(crate) struct Pick<'l, 'i> {
-    list: &'l List<'i>,
-    value: &'l SpannedValue<'i>,
-}
-
-/// Removes the table from a document, and returns the lists that the user hasn't pinned. The user's values are behind `file_length`.
-pub(crate) fn take_lists<'i>(document: &mut DeTable<'i>, file_length: usize, report: &Report) -> Vec<List<'i>> {
-    let mut lists = Vec::new();
-    if let Some(table) = document.remove(TABLE) {
-        collect(table, Vec::new(), &mut lists, report);
+/// Replaces the table `[draw]` with one value from each of its lists.
+pub(super) fn draw(draft: &mut Draft<'_>, choice: Choice) -> Draws {
+    let lists = take_lists(draft);
+    let own_seed = draft.document.get("seed").and_then(|seed| whole(seed.get_ref())).unwrap_or_default();
+    let picks: Vec<_> = lists.iter().map(|list| list.pick(choice, own_seed)).collect();
+    for pick in &picks {
+        merge_table(&mut draft.document, &pick.change(), schema(), &draft.report);
     }
-    lists.retain(|list| !list.is_pinned(document, file_length));
+    record(&picks, draft.sources)
+}
+
+/// The positions in the lists with which the preset is read to find mistakes.
+///
+/// To read it with every position would take quadratic time. So these are the first ones, and later ones whose value doesn't suit its key.
+pub(super) fn positions_to_check(mut draft: Draft<'_>) -> Vec<usize> {
+    let lists = take_lists(&mut draft);
+    let longest = lists.iter().map(|list| list.values().len()).max().unwrap_or_default();
+    let first = 0..longest.min(CHECKED_DRAWS);
+    let unsuitable = lists.iter().filter_map(|list| list.first_unsuitable(CHECKED_DRAWS));
+    first.chain(unsuitable.take(CHECKED_DRAWS)).collect()
+}
+
+/// Removes the table from the document, and returns the lists that the user hasn't pinned.
+fn take_lists<'t>(draft: &mut Draft<'t>) -> Vec<List<'t>> {
+    let mut lists = Vec::new();
+    if let Some(table) = draft.document.remove(DRAW_TABLE) {
+        collect_lists(&table, Vec::new(), &mut lists, &draft.report);
+    }
+    lists.retain(|list| !list.is_pinned(draft));
     lists
 }
 
-fn collect<'i>(value: SpannedValue<'i>, path: Vec<Spanned<DeString<'i>>>, lists: &mut Vec<List<'i>>, report: &Report) {
+fn collect_lists<'t>(value: &SpannedValue<'t>, path: Vec<Spanned<DeString<'t>>>, lists: &mut Vec<List<'t>>, report: &Report) {
     if let [key] = &path[..]
         && FIXED_KEYS.contains(&key.get_ref().as_ref())
     {
         return report.add(Diagnostic::new(key.span(), format!("`{}` can't be drawn", key.get_ref())).label("remove this line"));
+    }
+    if let Some(key) = path.get(MAX_DRAWN_PATH) {
+        return report.add(Diagnostic::new(key.span(), format!("this path has more than {MAX_DRAWN_PATH} keys")));
     }
 
     match value.get_ref() {
@@ -134,10 +80,10 @@ fn collect<'i>(value: SpannedValue<'i>, path: Vec<Spanned<DeString<'i>>>, lists:
             for (key, inner) in entries {
                 // A path in quotation marks means the same as without.
                 let parts = key.get_ref().split('.').map(|part| Spanned::new(key.span(), part.to_owned().into()));
-                collect(inner.clone(), path.iter().cloned().chain(parts).collect(), lists, report);
+                collect_lists(inner, path.iter().cloned().chain(parts).collect(), lists, report);
             }
         }
-        DeValue::Array(values) if !path.is_empty() && !values.is_empty() => lists.push(List { path, values: value }),
+        DeValue::Array(values) if !path.is_empty() && !values.is_empty() => lists.push(List { path, values: value.clone() }),
         other => {
             let what = format!("there is nothing to draw from: this is {}", describe(other));
             report.add(Diagnostic::new(value.span(), what).label("wanted: a key with values, as in nodes.count = [3, 5]"));
@@ -145,24 +91,65 @@ fn collect<'i>(value: SpannedValue<'i>, path: Vec<Spanned<DeString<'i>>>, lists:
     }
 }
 
-impl<'i> List<'i> {
-    fn name(&self) -> String {
-        self.path.iter().map(|key| key.get_ref().as_ref()).collect::<Vec<_>>().join(".")
+/// Writes down what was drawn, for reports and for the next seed.
+fn record(picks: &[Pick<'_, '_>], sources: &Sources<'_>) -> Draws {
+    if picks.is_empty() {
+        return Draws::default();
     }
 
-    fn values(&self) -> &[SpannedValue<'i>] {
+    let file = PresetFile { name: sources.file_name.to_owned(), text: sources.file.to_owned() };
+    let mut draws = Draws { file: Some(Arc::new(file)), ..Draws::default() };
+    let disabled: SmallSet<_> = picks.iter().filter(|pick| pick.disables()).map(|pick| pick.list.entry()).collect();
+    for Pick { list, value } in picks {
+        draws.lists.push(list.line(&list.values, sources));
+        // How often a fault occurs says nothing if it is turned off.
+        if list.is_switch() || !disabled.contains(&list.entry()) {
+            draws.drawn.push(list.line(value, sources));
+        }
+    }
+    draws
+}
+
+/// The values from which one key is drawn.
+struct List<'t> {
+    path: Vec<Spanned<DeString<'t>>>,
+    /// An array that isn't empty.
+    values: SpannedValue<'t>,
+}
+
+impl<'t> List<'t> {
+    fn keys(&self) -> impl Iterator<Item = &str> {
+        self.path.iter().map(|key| key.get_ref().as_ref())
+    }
+
+    fn name(&self) -> String {
+        self.keys().collect::<Vec<_>>().join(".")
+    }
+
+    /// The entry that it is about, such as `timeline.0`.
+    fn entry(&self) -> Vec<&str> {
+        self.keys().take(2).collect()
+    }
+
+    /// Whether it turns that entry on and off.
+    fn is_switch(&self) -> bool {
+        self.keys().skip(2).eq(["enabled"])
+    }
+
+    fn values(&self) -> &[SpannedValue<'t>] {
         self.values.get_ref().as_array().map_or(&[], |values| values)
     }
 
-    fn len(&self) -> usize {
-        self.values().len()
+    /// A line of TOML that gives its key this value.
+    fn line(&self, value: &SpannedValue<'_>, sources: &Sources<'_>) -> String {
+        format!("{} = {}", self.name(), sources.text(value.span()).unwrap_or_default())
     }
 
     /// Whether the user has set the value, or replaced the array that it is in.
-    fn is_pinned(&self, document: &DeTable<'_>, file_length: usize) -> bool {
-        let is_users = |value: &SpannedValue<'_>| value.span().start > file_length;
-        let mut keys = self.path.iter().map(|key| key.get_ref().as_ref());
-        let mut found = keys.next().and_then(|key| document.get(key));
+    fn is_pinned(&self, draft: &Draft<'_>) -> bool {
+        let is_users = |value: &SpannedValue<'_>| draft.sources.origin(&value.span()) == Origin::Argument;
+        let mut keys = self.keys();
+        let mut found = keys.next().and_then(|key| draft.document.get(key));
         for key in keys {
             let Some(value) = found else { break };
             found = match value.get_ref() {
@@ -174,45 +161,57 @@ impl<'i> List<'i> {
         found.is_some_and(is_users)
     }
 
-    /// Each list has its own random number, so that adding or pinning one doesn't change what the others draw.
-    pub(crate) fn pick(&self, choice: Choice, own_seed: u64) -> Pick<'_, 'i> {
-        let position_for = |seed: u64| {
-            let hash = Sha256::new().chain_update(seed.to_le_bytes()).chain_update(self.name()).finalize();
-            let number = hash.first_chunk().map_or(0, |bytes| u64::from_le_bytes(*bytes));
-            (number % self.len() as u64) as usize
-        };
+    /// The first position from `start` on whose value doesn't suit the key.
+    fn first_unsuitable(&self, start: usize) -> Option<usize> {
+        let later = self.values().get(start..)?;
+        let place = self.keys().fold(Place::root(), |place, key| place.step(key));
+        later.iter().position(|value| !suits(&place, value)).map(|position| start + position)
+    }
+
+    fn pick(&self, choice: Choice, own_seed: u64) -> Pick<'_, 't> {
         let position = match choice {
-            Choice::OfOwnSeed => position_for(own_seed),
-            Choice::OfSeed(seed) => position_for(seed),
-            Choice::At(position) => position.min(self.len() - 1),
+            Choice::OfOwnSeed => self.position_for(own_seed),
+            Choice::OfSeed(seed) => self.position_for(seed),
+            Choice::At(position) => position.min(self.values().len() - 1),
         };
         Pick { list: self, value: &self.values()[position] }
     }
+
+    /// Each list has its own random number, so that adding or pinning one doesn't change what the others draw.
+    fn position_for(&self, seed: u64) -> usize {
+        let hash = Sha256::new().chain_update(seed.to_le_bytes()).chain_update(self.name()).finalize();
+        let number = hash.first_chunk().map_or(0, |bytes| u64::from_le_bytes(*bytes));
+        (number % self.values().len() as u64) as usize
+    }
 }
 
-impl<'i> Pick<'_, 'i> {
+/// The value that was drawn from a list.
+struct Pick<'l, 't> {
+    list: &'l List<'t>,
+    value: &'l SpannedValue<'t>,
+}
+
+impl<'t> Pick<'_, 't> {
     /// The drawn value as a change of the document.
-    pub(crate) fn change(&self) -> DeTable<'i> {
-        let mut table = DeTable::new();
-        let mut value = self.value.clone();
-        for key in self.list.path.iter().rev() {
-            table = DeTable::from_iter([(key.clone(), value)]);
-            value = Spanned::new(key.span(), DeValue::Table(table.clone()));
+    fn change(&self) -> DeTable<'t> {
+        let Some((last, tables)) = self.list.path.split_last() else { return DeTable::new() };
+        let mut change = DeTable::from_iter([(last.clone(), self.value.clone())]);
+        for key in tables.iter().rev() {
+            change = DeTable::from_iter([(key.clone(), Spanned::new(key.span(), DeValue::Table(change)))]);
         }
-        table
+        change
     }
 
-    /// Whether it disables the entry that another list is about.
-    fn turns_off(&self, other: &List<'_>) -> bool {
-        let Some((key, entry)) = self.list.path.split_last() else { return false };
-        let is_off = key.get_ref() == "enabled" && self.value.get_ref().as_bool() == Some(false);
-        is_off && entry.len() == 2 && other.path.starts_with(entry) && other.path != self.list.path
+    fn disables(&self) -> bool {
+        self.list.is_switch() && self.value.get_ref().as_bool() == Some(false)
     }
 }
 
 #[cfg(test)]
 mod tests {
+    use super::*;
     use crate::preset::Preset;
+    use crate::preset::read::merge::merge;
     use std::collections::BTreeSet;
 
     const BASE: &str = "title = ''\nabout = ''\nseed = 1\nduration = '1m'\nnodes.count = 2\ntopology.kind = 'mesh'\n\
@@ -266,6 +265,22 @@ mod tests {
         ] {
             let error = parse(lists, &[]).unwrap_err();
             assert!(error.contains(wanted) && error.contains("mine:9:"), "{lists}: {error}");
+        }
+    }
+
+    #[test]
+    fn long_list_is_read_a_fixed_number_of_times_and_its_mistakes_are_still_found() {
+        for (key, good, wrong) in [
+            ("links.latency", "'1ms'", "'soon'"),
+            ("nodes.count", "3", "20001"),
+            ("topology.kind", "'ring'", "'rign'"),
+            ("timeline.0", "{ every = '1s' }", "{ evry = '1s' }"),
+        ] {
+            let lists = |last: &str| format!("{key} = [{}{last}]", format!("{good}, ").repeat(500));
+            let positions = |last| positions_to_check(merge(&Sources::new("mine", &format!("{BASE}{}", lists(last)), &[])));
+            assert_eq!(positions(good).len(), CHECKED_DRAWS, "{key}");
+            assert_eq!(positions(wrong)[CHECKED_DRAWS..], [500], "{key}");
+            assert!(parse(&lists(wrong), &[]).is_err(), "{key}");
         }
     }
 }

@@ -1,28 +1,83 @@
-//! Fits the faults, notes and expectations of a built-in preset to the values of `--set`.
+//! The third stage: checks the document, and fits the faults, notes and expectations of a built-in preset to the values of `--set`.
 //!
-//! The reader's ordinary checks find the conflicts. A time or a range of nodes is clamped to the value that its check suggests, and an
-//! entry that is still invalid is skipped. That can invalidate the entries that wait for it, so the checks run until nothing changes.
-//! The user's own values are never touched.
+//! Users cannot edit a built-in preset, so its entries give way. The user's own values and files are never touched. The ordinary
+//! checks find the conflicts, and each gets the first [`Remedy`] that applies to it.
+//!
+//! A remedy can cause or cure other conflicts: a skipped entry leaves those that wait for it without their event. So the stage works in
+//! rounds, until a check finds nothing that it can resolve. That check has the result, and without conflicts it is the only one.
 
-use crate::preset::check::document::SpannedValue;
-use crate::values::toml_errors::{Diagnostic, Span};
+use super::Draft;
+use super::sources::{Origin, Sources};
+use crate::preset::Preset;
+use crate::preset::check::{SpannedValue, check};
+use crate::preset::model::claim::NEVER;
+use crate::values::toml_errors::{Diagnostic, Report, Span};
 use rumormill_node::small_map::SmallMap;
+use toml::Spanned;
 use toml::de::{DeArray, DeTable, DeValue};
 
-/// The parts of a preset that give way.
-const LISTS: [List; 5] = [
-    List { path: &["timeline"], entry: Some("timeline entry"), keys: &["until", "nodes", "payers", "fault"] },
-    List { path: &["expect"], entry: Some("expectation"), keys: &["by", "nodes"] },
-    List { path: &["topology", "link"], entry: Some("link"), keys: &["from", "to"] },
-    List { path: &["nodes", "group"], entry: None, keys: &["joins"] },
-    List { path: &["adversary"], entry: None, keys: &[] },
+/// The parts of a preset that give way. A mistake in one of them can cause mistakes in those after it.
+const PARTS: [Part; 5] = [
+    Part { path: &["topology", "link"], entry: Some("link"), keys: &["from", "to"] },
+    Part { path: &["adversary"], entry: None, keys: &[] },
+    Part { path: &["nodes", "group"], entry: None, keys: &["joins"] },
+    Part { path: &["timeline"], entry: Some("timeline entry"), keys: &["until", "nodes", "payers", "fault"] },
+    Part { path: &["expect"], entry: Some("expectation"), keys: &["by", "nodes"] },
 ];
 
 /// An entry still makes sense without these.
 const OPTIONAL_KEYS: [&str; 3] = ["select", "before", "starve"];
 
+/// Returns the preset, unless mistakes leave too little of it.
+pub(super) fn fit(draft: &mut Draft<'_>) -> Option<Preset> {
+    let sources = draft.sources;
+    if sources.changes.is_empty() || !sources.is_built_in() {
+        return check(&draft.document, sources.file_name, &draft.report);
+    }
+
+    update_claims(&draft.original, &mut draft.document);
+    let mut adjustments = Adjustments::default();
+    loop {
+        let found = Report::default();
+        let preset = check(&draft.document, sources.file_name, &found);
+        if !adjustments.resolve_round(draft, &found.errors()) {
+            draft.report.add_all(found.into_diagnostics());
+            return preset.map(|preset| adjustments.note_in(preset, draft));
+        }
+    }
+}
+
+/// Keeps the claims of a built-in preset in step with its notes. `original` is the document before the changes.
+///
+/// A note of the user's needs none of them. A built-in note reports the event that its entry waits for, so if a change has replaced
+/// that event, the note gets a claim that never holds.
+fn update_claims(original: &DeTable<'_>, changed: &mut DeTable<'_>) {
+    let Some(before) = original.get("timeline").and_then(|list| list.get_ref().as_array()) else { return };
+    let Some(DeValue::Array(after)) = changed.get_mut("timeline").map(Spanned::get_mut) else { return };
+
+    for (old, new) in before.iter().zip(after.iter_mut()) {
+        let old = old.get_ref();
+        let Some(note) = old.get("note") else { continue };
+        let DeValue::Table(entry) = new.get_mut() else { continue };
+        let is_kept = |key: &str| entry.get(key).map(Spanned::span) == old.get(key).map(Spanned::span);
+        if !is_kept("if") {
+            continue;
+        }
+
+        let event = old.get("when").and_then(|event| event.get_ref().as_str());
+        let has_lost_event = event.is_some() && event != entry.get("when").and_then(|event| event.get_ref().as_str());
+        if !is_kept("note") {
+            entry.remove("if");
+        } else if has_lost_event {
+            let mut claims = DeArray::new();
+            claims.push(Spanned::new(note.span(), DeValue::String(NEVER.into())));
+            entry.insert(Spanned::new(note.span(), "if".into()), Spanned::new(note.span(), DeValue::Array(claims)));
+        }
+    }
+}
+
 /// An array of tables.
-struct List {
+struct Part {
     path: &'static [&'static str],
     /// What an entry is called, if it can be skipped.
     entry: Option<&'static str>,
@@ -30,8 +85,25 @@ struct List {
     keys: &'static [&'static str],
 }
 
-impl List {
-    fn entries<'d, 'i>(&self, document: &'d mut DeTable<'i>) -> Option<&'d mut DeArray<'i>> {
+/// What can be done about a conflict, from the mildest to the harshest.
+enum Remedy {
+    /// Remove one of the [`OPTIONAL_KEYS`].
+    DropKey(&'static str),
+    /// Give a time or a range of nodes the value that its check suggests.
+    Clamp(String),
+    /// Remove the entry, which is called this.
+    Skip(&'static str),
+}
+
+/// A remedy for a conflict in the entry at this index.
+struct Fix<'c> {
+    index: usize,
+    conflict: &'c Diagnostic,
+    remedy: Remedy,
+}
+
+impl Part {
+    fn entries<'d, 't>(&self, document: &'d mut DeTable<'t>) -> Option<&'d mut DeArray<'t>> {
         let mut table = document;
         for key in self.path {
             match table.get_mut(*key)?.get_mut() {
@@ -42,14 +114,63 @@ impl List {
         }
         None
     }
+
+    /// The fixes of one round, in the order of the entries.
+    ///
+    /// An entry gets only one, because its other conflicts may follow from the first. Skipping waits until no milder remedy is left, which
+    /// might save the entry.
+    fn plan<'c>(&self, entries: &mut DeArray<'_>, conflicts: &[&'c Diagnostic], sources: &Sources<'_>) -> Vec<Fix<'c>> {
+        let mut fixes = Vec::new();
+        for (index, entry) in entries.iter_mut().enumerate() {
+            let spans = spans(entry);
+            let is_untouched = spans.iter().all(|span| sources.origin(span) == Origin::File);
+            let mut own = conflicts.iter().copied().filter(|conflict| spans.contains(&conflict.span));
+            fixes.extend(
+                own.find_map(|conflict| Some(Fix { index, conflict, remedy: self.remedy(entry, conflict, is_untouched)? })),
+            );
+        }
+
+        if fixes.iter().any(Fix::is_mild) {
+            fixes.retain(Fix::is_mild);
+        }
+        fixes
+    }
+
+    fn remedy(&self, entry: &mut SpannedValue<'_>, conflict: &Diagnostic, is_untouched: bool) -> Option<Remedy> {
+        let DeValue::Table(table) = entry.get_mut() else { return None };
+        for key in OPTIONAL_KEYS {
+            if table.get(key).is_some_and(|value| value.span() == conflict.span) {
+                return Some(Remedy::DropKey(key));
+            }
+        }
+
+        if let Some(clamped) = &conflict.clamped {
+            for key in self.keys {
+                if let Some(value) = table.get_mut(*key).and_then(|value| find(value, &conflict.span))
+                    && value.as_str() != Some(clamped)
+                {
+                    return Some(Remedy::Clamp(clamped.clone()));
+                }
+            }
+        }
+
+        // Otherwise the mistake may be in the user's change, and skipping the entry would hide it.
+        if is_untouched { self.entry.map(Remedy::Skip) } else { None }
+    }
 }
 
+impl Fix<'_> {
+    fn is_mild(&self) -> bool {
+        !matches!(self.remedy, Remedy::Skip(_))
+    }
+}
+
+/// What was done to the preset.
 #[derive(Default)]
-pub(crate) struct Adjustments {
+struct Adjustments {
     /// Where the skipped entries are written.
-    pub skipped: Vec<Span>,
-    /// By position in the file.
-    changes: SmallMap<usize, Adjustment>,
+    skipped: Vec<Span>,
+    by_position: SmallMap<usize, Adjustment>,
 }
 
 struct Adjustment {
@@ -58,73 +179,84 @@ struct Adjustment {
 }
 
 impl Adjustments {
-    pub(crate) fn warning(&self, name: &str, text: &str) -> Option<String> {
-        if self.changes.is_empty() {
-            return None;
+    /// Resolves conflicts in the first part that has any with a remedy. Returns false if no part has.
+    fn resolve_round(&mut self, draft: &mut Draft<'_>, mistakes: &[Diagnostic]) -> bool {
+        let sources = draft.sources;
+        let conflicts: Vec<_> = mistakes.iter().filter(|mistake| sources.origin(&mistake.span) == Origin::File).collect();
+        for part in &PARTS {
+            let Some(entries) = part.entries(&mut draft.document) else { continue };
+            let fixes = part.plan(entries, &conflicts, sources);
+            if fixes.is_empty() {
+                continue;
+            }
+
+            // Backwards, so that skipping an entry doesn't move those that still have to be fixed.
+            for fix in fixes.into_iter().rev() {
+                self.apply(fix, entries);
+            }
+            return true;
         }
+        false
+    }
+
+    fn apply(&mut self, fix: Fix<'_>, entries: &mut DeArray<'_>) {
+        let Fix { index, conflict, remedy } = fix;
+        let effect = match remedy {
+            Remedy::DropKey(key) => {
+                if let DeValue::Table(table) = entries.as_mut()[index].get_mut() {
+                    table.remove(key);
+                }
+                format!("`{key}` is skipped")
+            }
+            Remedy::Clamp(clamped) => {
+                if let Some(value) = find(&mut entries.as_mut()[index], &conflict.span) {
+                    *value = DeValue::String(clamped.clone().into());
+                }
+                format!("the value becomes {clamped:?}")
+            }
+            Remedy::Skip(noun) => {
+                let skipped = entries[index].span();
+                *entries = entries.iter().filter(|entry| entry.span() != skipped).cloned().collect();
+                self.skipped.push(skipped);
+                format!("this {noun} is skipped")
+            }
+        };
+
+        // If clamping has left nothing of a value, its first conflict is the cause.
+        let first = self.by_position.remove(&conflict.span.start);
+        let cause = first.map_or_else(|| conflict.what.clone(), |first| first.cause);
+        self.by_position.insert(conflict.span.start, Adjustment { cause, effect });
+    }
+
+    fn note_in(&self, mut preset: Preset, draft: &Draft<'_>) -> Preset {
+        if !self.by_position.is_empty() {
+            preset.warnings.push(self.warning(draft.sources));
+            preset.skipped_expectations = self.skipped_expectations(draft).unwrap_or_default();
+        }
+        preset
+    }
+
+    fn warning(&self, sources: &Sources<'_>) -> String {
+        let name = sources.file_name;
         let mut warning = format!("warning: {name} was adjusted to fit the changed values (see `rumormill preset show {name}`):");
-        for (position, Adjustment { cause, effect }) in &self.changes {
-            let line = text[..*position].matches('\n').count() + 1;
+        for (position, Adjustment { cause, effect }) in &self.by_position {
+            let line = sources.file[..*position].matches('\n').count() + 1;
             warning += &format!("\n  line {line}: {cause}, so {effect}");
         }
-        Some(warning)
+        warning
     }
 
-    /// Resolves a conflict if it is in this list, and returns what was done.
-    fn resolve(&mut self, list: &List, document: &mut DeTable<'_>, conflict: &Diagnostic, file_length: usize) -> Option<String> {
-        let entries = list.entries(document)?;
-        let entry = entries.iter_mut().find(|entry| spans(entry).contains(&conflict.span))?;
-        let entry_span = entry.span();
-        let is_untouched = spans(entry).iter().all(|span| span.end <= file_length);
-        let DeValue::Table(table) = entry.get_mut() else { return None };
-
-        for key in OPTIONAL_KEYS {
-            if table.get(key).is_some_and(|value| value.span() == conflict.span) {
-                table.remove(key);
-                return Some(format!("`{key}` is skipped"));
-            }
-        }
-
-        if let Some(clamped) = &conflict.clamped {
-            for key in list.keys {
-                if let Some(value) = table.get_mut(*key).and_then(|value| find(value, &conflict.span))
-                    && value.as_str() != Some(clamped)
-                {
-                    *value = DeValue::String(clamped.clone().into());
-                    return Some(format!("the value becomes {clamped:?}"));
-                }
-            }
-        }
-
-        // Otherwise the mistake may be in the user's change, and skipping the entry would hide it.
-        if !is_untouched {
+    /// Describes them as the unchanged preset has them, since they make no sense in the changed one.
+    fn skipped_expectations(&self, draft: &Draft<'_>) -> Option<Vec<String>> {
+        let tables = draft.original.get("expect")?.get_ref().as_array()?;
+        let is_skipped = |table: &SpannedValue<'_>| self.skipped.contains(&table.span());
+        if !tables.iter().any(is_skipped) {
             return None;
         }
-        let noun = list.entry?;
-        *entries = entries.iter().filter(|entry| entry.span() != entry_span).cloned().collect();
-        self.skipped.push(entry_span);
-        Some(format!("this {noun} is skipped"))
-    }
-}
 
-/// Adjusts a document until `check` finds no more mistakes that can be resolved. The user's values are behind `file_length`.
-pub(crate) fn fit<'i>(
-    document: &mut DeTable<'i>,
-    file_length: usize,
-    check: impl Fn(&DeTable<'i>) -> Vec<Diagnostic>,
-) -> Adjustments {
-    let mut adjustments = Adjustments::default();
-    'check: loop {
-        for conflict in check(document).into_iter().filter(|mistake| mistake.span.end <= file_length) {
-            if let Some(effect) = LISTS.iter().find_map(|list| adjustments.resolve(list, document, &conflict, file_length)) {
-                // If clamping has left nothing of a value, its first conflict is the cause.
-                let cause = adjustments.changes.remove(&conflict.span.start).map_or(conflict.what, |first| first.cause);
-                adjustments.changes.insert(conflict.span.start, Adjustment { cause, effect });
-                // The other mistakes may have followed from this one.
-                continue 'check;
-            }
-        }
-        return adjustments;
+        let unchanged = check(&draft.original, draft.sources.file_name, &Report::default())?;
+        let skipped = unchanged.expectations.iter().zip(tables).filter(|(_, table)| is_skipped(table));
+        Some(skipped.map(|(expectation, _)| expectation.to_string()).collect())
     }
 }
 
@@ -158,7 +290,9 @@ fn find<'d, 'i>(value: &'d mut SpannedValue<'i>, span: &Span) -> Option<&'d mut 
 
 #[cfg(test)]
 mod tests {
-    use crate::preset::{Preset, PresetError};
+    use super::*;
+    use crate::preset::PresetError;
+    use crate::preset::read::merge::merge;
     use std::time::Duration;
 
     fn changed(name: &str, change: &str) -> Result<Preset, PresetError> {
@@ -199,5 +333,24 @@ mod tests {
         for change in ["timeline.4.until = '4m'", "expect.0.nodes = 'n6'", "expect.0.at_most = 1", "expect.1.what = 'height'"] {
             assert!(changed("tristream", change).is_err(), "{change}");
         }
+    }
+
+    #[test]
+    fn one_round_resolves_the_conflicts_of_many_entries() {
+        let entry = "[[expect]]\nwhat = 'same-tip'\nby = '1m'\n";
+        let text = format!("title = ''\nabout = ''\nseed = 1\nnodes.count = 2\ntopology.kind = 'line'\n{}", entry.repeat(20));
+        let changes = ["duration = '10s'".to_owned()];
+        let sources = Sources::new("mine", &text, &changes);
+        let mut draft = merge(&sources);
+        let conflicts = |draft: &Draft<'_>| {
+            let found = Report::default();
+            check(&draft.document, "mine", &found);
+            found.errors()
+        };
+
+        let before = conflicts(&draft);
+        assert_eq!(before.len(), 20);
+        assert!(Adjustments::default().resolve_round(&mut draft, &before));
+        assert!(conflicts(&draft).is_empty());
     }
 }

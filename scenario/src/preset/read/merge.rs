@@ -1,127 +1,183 @@
-//! Applies the changes of `--set` to a preset, before it is checked.
+//! The first stage: puts the values of `--set` into the document of the file, in their order.
+//!
+//! | The document has | The change has | Result |
+//! |---|---|---|
+//! | A table | A table | The table keeps its other keys, except those that a new variant doesn't have |
+//! | An array of tables | A number, as in `expect.0.by` | That entry is changed |
+//! | An array of tables | A key, as in `expect.by` | All entries are changed |
+//! | Anything else, or nothing | Anything | The new value replaces it |
 
-use crate::preset::format::schema::{Variant, is_free_table};
-use crate::preset::model::claim::NEVER;
+use super::Draft;
+use super::sources::Sources;
+use crate::preset::check::SpannedValue;
+use crate::preset::format::schema::{Variant, is_free_table, schema};
 use crate::preset::model::variable::without_event_values;
-use crate::values::toml_errors::{Diagnostic, Report, nearest};
+use crate::values::toml_errors::{Diagnostic, MAX_CANDIDATES, Report, nearest};
 use serde_json::Value;
-use std::collections::BTreeSet;
 use toml::Spanned;
 use toml::de::{DeArray, DeString, DeTable, DeValue};
 
-/// Replaces the values of a table. Tables in it keep their other keys. Reports changes that have no place in it.
-pub(crate) fn apply<'i>(table: &mut DeTable<'i>, changes: &DeTable<'i>, schema: &'static Value, report: &Report) {
-    let variants = Variant::all(schema);
-    let has_tag = |(tag, name)| changes.get(tag).is_some_and(|value| value.get_ref().as_str() == Some(name));
-    // In a timeline, a fixed time replaces the event that an entry waits for.
-    let replaces_event = changes.contains_key("at") && table.contains_key("when");
-    let is_chosen = |variant: &&Variant<'static>| match variant.tag() {
-        Some(tag) => has_tag(tag),
-        None => replaces_event && variant.required().eq(["at"]),
-    };
-    if let Some(variant) = variants.iter().find(is_chosen) {
-        // Such as another kind of topology: the keys of the old one do not belong to it.
-        *table = std::mem::take(table).into_iter().filter(|(key, _)| variant.property(key.get_ref()).is_some()).collect();
-    }
-    if replaces_event && let Some(DeValue::String(note)) = table.get_mut("note").map(Spanned::get_mut) {
-        *note = without_event_values(note).into();
-    }
-    for (key, value) in changes {
-        if is_free_table(schema)
-            && !table.contains_key(key.get_ref().as_ref())
-            && let Some(meant) = nearest(key.get_ref(), table.keys().map(|known| known.get_ref().as_ref()))
-        {
-            let added = Diagnostic::new(key.span(), format!("this adds the parameter `{}`", key.get_ref()));
-            report.add(added.label(format!("did you mean `{meant}`?")).warning());
+type Key<'t> = Spanned<DeString<'t>>;
+
+pub(super) fn merge<'t>(sources: &'t Sources<'t>) -> Draft<'t> {
+    let (original, syntax_errors) = sources.parse_file();
+    let mut document = original.clone();
+    let report = Report::default();
+
+    for change in sources.parse_changes() {
+        match change.content {
+            Ok(table) if table.is_empty() => {
+                let nothing = Diagnostic::new(change.span, "this changes nothing");
+                report.add(nothing.label("write KEY=VALUE, as in relay.fan_out=5").warning());
+            }
+            Ok(table) => merge_table(&mut document, &table, schema(), &report),
+            Err(errors) => report.add_all(errors),
         }
-        let schema = variants.iter().find_map(|variant| variant.property(key.get_ref())).unwrap_or(&Value::Null);
-        match (table.get_mut(key.get_ref().as_ref()).map(Spanned::get_mut), value.get_ref()) {
-            (Some(DeValue::Table(old)), DeValue::Table(new)) => apply(old, new, schema, report),
-            (Some(DeValue::Array(old)), DeValue::Table(new)) => apply_to_list(key, old, new, &schema["items"], report),
+    }
+    Draft { sources, original, syntax_errors, document, report }
+}
+
+/// Reports the changes that have no place in the table.
+pub(super) fn merge_table<'t>(table: &mut DeTable<'t>, changes: &DeTable<'t>, schema: &'static Value, report: &Report) {
+    let variants = Variant::all(schema);
+    switch_variant(table, changes, &variants);
+
+    for (key, value) in changes {
+        let name: &str = key.get_ref();
+        if is_free_table(schema) && !table.contains_key(name) {
+            warn_of_similar_parameter(table, key, report);
+        }
+
+        let schema = variants.iter().find_map(|variant| variant.property(name)).unwrap_or(&Value::Null);
+        match (table.get_mut(name).map(Spanned::get_mut), value.get_ref()) {
+            (Some(DeValue::Table(old)), DeValue::Table(new)) => merge_table(old, new, schema, report),
+            (Some(DeValue::Array(entries)), DeValue::Table(new)) => {
+                ArrayOfTables { name: key, entries, schema: &schema["items"], report }.merge(new);
+            }
             _ => drop(table.insert(key.clone(), value.clone())),
         }
     }
 }
 
-/// In an array of tables, a change applies to the entry with the given number (`expect.0.at_most`), or to all (`expect.at_most`).
-fn apply_to_list<'i>(
-    name: &Spanned<DeString<'i>>,
-    list: &mut DeArray<'i>,
-    changes: &DeTable<'i>,
-    schema: &'static Value,
-    report: &Report,
-) {
-    let (span, name) = (name.span(), name.get_ref());
-    let entries = list.iter_mut().map(|entry| if let DeValue::Table(entry) = entry.get_mut() { Some(entry) } else { None });
-    let Some(mut entries) = entries.collect::<Option<Vec<_>>>() else {
-        let label = format!("set the whole array, as in '{name}=[...]'");
-        return report.add(Diagnostic::new(span, format!("`{name}` is not an array of tables")).label(label));
-    };
-    let number = |key: &str| key.parse::<usize>().ok();
-    let known: BTreeSet<String> = entries.iter().flat_map(|entry| entry.keys().map(|key| key.get_ref().to_string())).collect();
-    for entry in &mut entries {
-        // Where only some entries have a table, such as the faults of a timeline, the others do not get a part of one.
-        let applies = |key: &str, value: &DeValue<'_>| {
-            number(key).is_none() && (!value.is_table() || entry.contains_key(key) || !known.contains(key))
-        };
-        let general = changes.clone().into_iter().filter(|(key, value)| applies(key.get_ref(), value.get_ref())).collect();
-        apply(entry, &general, schema, report);
+/// If the changes make a table another variant, such as another kind of topology, removes the keys that don't belong to that one.
+fn switch_variant(table: &mut DeTable<'_>, changes: &DeTable<'_>, variants: &[Variant<'_>]) {
+    // In a timeline, a fixed time replaces the event that an entry waits for.
+    let replaces_event = changes.contains_key("at") && table.contains_key("when");
+    let chosen = variants.iter().find(|variant| match variant.tag() {
+        Some((tag, name)) => changes.get(tag).is_some_and(|value| value.get_ref().as_str() == Some(name)),
+        None => replaces_event && variant.required().eq(["at"]),
+    });
+
+    if let Some(variant) = chosen {
+        *table = std::mem::take(table).into_iter().filter(|(key, _)| variant.property(key.get_ref()).is_some()).collect();
     }
-    let last = entries.len().checked_sub(1);
-    for (key, value) in changes {
-        let Some(number) = number(key.get_ref()) else {
-            if last.is_none() {
-                report.add(Diagnostic::new(key.span(), "this changes nothing").label(format!("`{name}` is empty")).warning());
-            }
-            continue;
-        };
-        match (entries.get_mut(number), value.get_ref()) {
-            (Some(entry), DeValue::Table(new)) => apply(entry, new, schema, report),
-            (Some(_), _) => {
-                let label = format!("set one of its keys, as in {name}.{number}.KEY=VALUE");
-                report.add(Diagnostic::new(value.span(), format!("entry {number} of `{name}` is a table")).label(label));
-            }
-            (None, _) => {
-                let label = last.map_or("the list is empty".to_owned(), |last| format!("its entries are numbered 0 to {last}"));
-                let missing = Diagnostic::new(key.span(), format!("`{name}` has no entry {number}")).label(label);
-                report.add(missing.note(format!("to add an entry, set the whole array, as in '{name}=[{{ ... }}]'")));
-            }
-        }
+    if replaces_event && let Some(DeValue::String(note)) = table.get_mut("note").map(Spanned::get_mut) {
+        *note = without_event_values(note).into();
     }
 }
 
-/// Keeps the claims of a built-in preset in step with its notes. `original` is the document before the changes.
-///
-/// A note of the user's needs none of them. A built-in note reports the event that its entry waits for, so if a change has replaced
-/// that event, the note gets a claim that never holds.
-pub(crate) fn update_claims(original: &DeTable<'_>, changed: &mut DeTable<'_>) {
-    let Some(before) = original.get("timeline").and_then(|list| list.get_ref().as_array()) else { return };
-    let Some(DeValue::Array(after)) = changed.get_mut("timeline").map(Spanned::get_mut) else { return };
+/// Parameters can have any names, so a misspelled one would go unnoticed.
+fn warn_of_similar_parameter(table: &DeTable<'_>, key: &Key<'_>, report: &Report) {
+    let known = table.keys().take(MAX_CANDIDATES).map(|known| known.get_ref().as_ref());
+    if let Some(meant) = nearest(key.get_ref(), known) {
+        let added = Diagnostic::new(key.span(), format!("this adds the parameter `{}`", key.get_ref()));
+        report.add(added.label(format!("did you mean `{meant}`?")).warning());
+    }
+}
 
-    for (old, new) in before.iter().zip(after.iter_mut()) {
-        let old = old.get_ref();
-        let Some(note) = old.get("note") else { continue };
-        let DeValue::Table(entry) = new.get_mut() else { continue };
-        let is_kept = |key: &str| entry.get(key).map(Spanned::span) == old.get(key).map(Spanned::span);
-        if !is_kept("if") {
-            continue;
+/// An array of the document whose entries are being changed.
+struct ArrayOfTables<'a, 't> {
+    /// Its key in the change.
+    name: &'a Key<'t>,
+    entries: &'a mut DeArray<'t>,
+    /// Of an entry.
+    schema: &'static Value,
+    report: &'a Report,
+}
+
+impl<'t> ArrayOfTables<'_, 't> {
+    /// The keys for all entries come first, so that a numbered entry can differ.
+    fn merge(&mut self, changes: &DeTable<'t>) {
+        let mut for_all = Vec::new();
+        let mut numbered = Vec::new();
+        for (key, value) in changes {
+            match key.get_ref().parse::<usize>() {
+                Ok(number) => numbered.push((number, key, value)),
+                Err(_) => for_all.push((key, value)),
+            }
         }
 
-        let event = old.get("when").and_then(|event| event.get_ref().as_str());
-        let has_lost_event = event.is_some() && event != entry.get("when").and_then(|event| event.get_ref().as_str());
-        if !is_kept("note") {
-            entry.remove("if");
-        } else if has_lost_event {
-            let mut claims = DeArray::new();
-            claims.push(Spanned::new(note.span(), DeValue::String(NEVER.into())));
-            entry.insert(Spanned::new(note.span(), "if".into()), Spanned::new(note.span(), DeValue::Array(claims)));
+        // Only one entry is looked at, so that the time to change an entry doesn't grow with the array.
+        if self.entries.first().is_some_and(|entry| !entry.get_ref().is_table()) {
+            return self.report_other_entries();
         }
+        if !for_all.is_empty() {
+            self.merge_into_all(&for_all);
+        }
+        for (number, key, value) in numbered {
+            self.merge_into_one(number, key, value);
+        }
+    }
+
+    fn merge_into_all(&mut self, changes: &[(&Key<'t>, &SpannedValue<'t>)]) {
+        if self.entries.is_empty() {
+            for (key, _) in changes {
+                let label = format!("`{}` is empty", self.name.get_ref());
+                self.report.add(Diagnostic::new(key.span(), "this changes nothing").label(label).warning());
+            }
+        }
+        if self.entries.iter().any(|entry| !entry.get_ref().is_table()) {
+            return self.report_other_entries();
+        }
+
+        // Where only some entries have a table, such as the faults of a timeline, the others don't get a part of one.
+        let needs_table: Vec<bool> = changes.iter().map(|(key, value)| value.get_ref().is_table() && self.any_has(key)).collect();
+        for entry in self.entries.iter_mut() {
+            let DeValue::Table(entry) = entry.get_mut() else { continue };
+            let mut own = DeTable::new();
+            for (&(key, value), needs_table) in changes.iter().zip(&needs_table) {
+                if !needs_table || entry.contains_key(key) {
+                    own.insert(key.clone(), value.clone());
+                }
+            }
+            merge_table(entry, &own, self.schema, self.report);
+        }
+    }
+
+    fn any_has(&self, key: &Key<'_>) -> bool {
+        let key: &str = key.get_ref();
+        self.entries.iter().any(|entry| entry.get_ref().get(key).is_some())
+    }
+
+    fn merge_into_one(&mut self, number: usize, key: &Key<'t>, value: &SpannedValue<'t>) {
+        let name = self.name.get_ref();
+        let last = self.entries.len().checked_sub(1);
+        match (self.entries.get_mut(number).map(Spanned::get_mut), value.get_ref()) {
+            (Some(DeValue::Table(entry)), DeValue::Table(new)) => merge_table(entry, new, self.schema, self.report),
+            (Some(DeValue::Table(_)), _) => {
+                let label = format!("set one of its keys, as in {name}.{number}.KEY=VALUE");
+                self.report.add(Diagnostic::new(value.span(), format!("entry {number} of `{name}` is a table")).label(label));
+            }
+            (Some(_), _) => self.report_other_entries(),
+            (None, _) => {
+                let label = last.map_or("the list is empty".to_owned(), |last| format!("its entries are numbered 0 to {last}"));
+                let missing = Diagnostic::new(key.span(), format!("`{name}` has no entry {number}")).label(label);
+                self.report.add(missing.note(format!("to add an entry, set the whole array, as in '{name}=[{{ ... }}]'")));
+            }
+        }
+    }
+
+    fn report_other_entries(&self) {
+        let name = self.name.get_ref();
+        let mistake = Diagnostic::new(self.name.span(), format!("`{name}` is not an array of tables"));
+        self.report.add(mistake.label(format!("set the whole array, as in '{name}=[...]'")));
     }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::preset::model::claim::NEVER;
     use crate::preset::{Preset, When};
     use serde::Deserialize;
 
@@ -136,7 +192,7 @@ mod tests {
                 "entry = [{ fault = { for = 5 }, note = 6, falt = { for = 7 } }, { note = 6, falt = { for = 7 } }]",
             ),
         ] {
-            apply(&mut document, DeTable::parse(change).unwrap().get_ref(), &Value::Null, &Report::default());
+            merge_table(&mut document, DeTable::parse(change).unwrap().get_ref(), &Value::Null, &Report::default());
             let changed = toml::Table::deserialize(toml::Deserializer::from(Spanned::new(0..0, document.clone()))).unwrap();
             assert_eq!(changed, expected.parse().unwrap(), "{change}");
         }

@@ -1,6 +1,97 @@
-//! What happens to a document before it is checked: the changes of `--set`, and drawn values.
+//! From the text of a preset and the arguments of `--set` to a [`Preset`], in three stages.
+//!
+//! | Stage | What it does |
+//! |---|---|
+//! | [`merge`](fn@merge) | Puts the values of `--set` into the document of the file |
+//! | [`draw`](fn@draw) | Picks a value from each list in `[draw]`, and merges it in the same way |
+//! | [`fit`](fn@fit) | Checks the document. Where it conflicts with `--set`, a built-in preset gives way |
+//!
+//! Each key and value keeps its place in the [`Sources`]. The stages use it to tell the user's values from the preset's, and
+//! [`blame`](fn@blame) to say whose mistake it is.
 
-pub(super) mod draw;
-pub(super) mod fit;
-pub(super) mod merge;
-pub(super) mod params;
+mod blame;
+mod draw;
+mod fit;
+mod full_keys;
+mod merge;
+mod params;
+mod sources;
+
+pub(super) use sources::{ARGUMENTS, Sources};
+
+use super::{Draws, Preset, PresetError};
+use crate::values::toml_errors::Report;
+use blame::blame;
+use draw::{Choice, draw};
+use fit::fit;
+use merge::merge;
+use toml::de::DeTable;
+
+/// Reads a preset with the values that its own seed draws.
+pub(super) fn read(name: &str, sources: &Sources<'_>) -> Result<Preset, PresetError> {
+    let preset = read_with(sources, Choice::OfOwnSeed)?;
+
+    // A wrong value must not wait for the seed that draws it. A sweep reads thousands of changed presets, which are spared this.
+    if sources.changes.is_empty() && preset.draws.file.is_some() {
+        for position in draw::positions_to_check(merge(sources)) {
+            read_with(sources, Choice::At(position))?;
+        }
+    }
+    Ok(Preset { name: name.to_owned(), ..preset })
+}
+
+impl Preset {
+    /// The same preset with another seed, and with the values that this seed draws.
+    ///
+    /// # Errors
+    /// The drawn values don't fit together.
+    pub fn with_seed(&self, seed: u64) -> Result<Self, PresetError> {
+        let Some(file) = &self.draws.file else { return Ok(Self { seed, ..self.clone() }) };
+        let drawn = read_with(&Sources::new(&file.name, &file.text, &self.changes), Choice::OfSeed(seed))?;
+        Ok(Self { name: self.name.clone(), seed, engine: self.engine, transport: self.transport, ..drawn })
+    }
+}
+
+fn read_with(sources: &Sources<'_>, choice: Choice) -> Result<Preset, PresetError> {
+    run_stages(sources, choice).map_err(|mistakes| blame(sources, choice, mistakes))
+}
+
+/// Returns the preset without its name, or all mistakes.
+fn run_stages(sources: &Sources<'_>, choice: Choice) -> Result<Preset, Report> {
+    let mut draft = merge(sources);
+    let draws = draw(&mut draft, choice);
+    let preset = fit(&mut draft);
+    draft.finish(preset, draws)
+}
+
+/// A preset on its way through the stages. None of them stops at a mistake, so that one run reports them all.
+struct Draft<'t> {
+    sources: &'t Sources<'t>,
+    /// The document as the file has it.
+    original: DeTable<'t>,
+    /// The file's.
+    syntax_errors: Vec<toml::de::Error>,
+    /// The document with the changes so far.
+    document: DeTable<'t>,
+    report: Report,
+}
+
+impl Draft<'_> {
+    /// Adds to the checked preset what only the stages know.
+    fn finish(mut self, mut preset: Option<Preset>, draws: Draws) -> Result<Preset, Report> {
+        if let Some(preset) = &mut preset {
+            params::keep_types(preset, &self);
+        }
+        // This comes last, because it removes the mistakes that may follow from a syntax error.
+        self.report.add_syntax(self.sources.file, &self.syntax_errors);
+
+        let mut warnings = self.sources.render(self.report.split_warnings());
+        match preset {
+            Some(mut preset) if self.report.is_empty() => {
+                warnings.append(&mut preset.warnings);
+                Ok(Preset { changes: self.sources.changes.to_vec(), warnings, draws, ..preset })
+            }
+            _ => Err(self.report),
+        }
+    }
+}

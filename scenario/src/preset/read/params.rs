@@ -2,16 +2,18 @@
 //!
 //! A shell removes quotation marks, so `--set params.version=1.10` looks like a number even if the protocol expects a string.
 
+use super::Draft;
+use super::sources::Sources;
 use crate::preset::Preset;
-use crate::preset::check::document::SpannedValue;
-use crate::preset::check::items;
+use crate::preset::check::{SpannedValue, items};
 use crate::values::toml_errors::{Diagnostic, Report, number};
 use serde_json::{Map, Value};
-use toml::de::{DeTable, DeValue};
+use toml::de::DeValue;
 
-/// Converts the parameters whose type has changed, or warns. `source` is the file, followed by the changes.
-pub(crate) fn keep_types(preset: &mut Preset, unchanged: &DeTable<'_>, changed: &DeTable<'_>, source: &str, report: &Report) {
-    let converter = Converter { source, report };
+/// Converts the parameters whose type has changed, or warns.
+pub(super) fn keep_types(preset: &mut Preset, draft: &Draft<'_>) {
+    let Draft { sources, original: unchanged, document: changed, report, .. } = draft;
+    let converter = Converter { sources, report };
     let common = unchanged.get("params");
     converter.table(&mut preset.params, changed.get("params"), &[common]);
 
@@ -23,7 +25,7 @@ pub(crate) fn keep_types(preset: &mut Preset, unchanged: &DeTable<'_>, changed: 
 }
 
 struct Converter<'a> {
-    source: &'a str,
+    sources: &'a Sources<'a>,
     report: &'a Report,
 }
 
@@ -70,7 +72,7 @@ impl Converter<'_> {
         let text = match written.get_ref() {
             DeValue::Array(_) | DeValue::Table(_) => return None,
             DeValue::String(text) => text,
-            _ => self.source.get(written.span())?,
+            _ => self.sources.text(written.span())?,
         };
         match original {
             DeValue::String(_) => Some(text.into()),

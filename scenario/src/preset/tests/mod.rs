@@ -436,7 +436,7 @@ fn values_can_be_changed_for_one_run() {
     assert!(spam.adversaries.iter().all(|some| matches!(some.attack, AttackKind::Spam { .. })));
     let error =
         Preset::find_with("mesh-16", &["relay.fanout = 5".to_owned(), "seed = \"x\"".to_owned()]).unwrap_err().to_string();
-    assert!(error.contains("2 mistakes") && error.contains("did you mean `fan_out`?"), "{error}");
+    assert!(error.contains("2 mistakes") && error.contains("did you mean `relay.fan_out`?"), "{error}");
     assert!(error.contains("--> --set:1:7") && error.contains("--> --set:2:8"), "{error}");
 }
 

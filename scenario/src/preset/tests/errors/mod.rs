@@ -2,6 +2,8 @@
 
 use super::*;
 
+mod blame;
+mod limits;
 mod story;
 mod variation;
 

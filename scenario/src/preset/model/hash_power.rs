@@ -1,0 +1,64 @@
+//! Divides the hash power of a preset among its miners.
+//!
+//! A network file can give each node a share. Otherwise a group with a `hash_power` divides it among its nodes, and the other miners
+//! divide the rest.
+
+use super::{Group, Mining, Preset};
+use crate::topology::NetworkFile;
+use rumormill_node::link::MILLION;
+
+impl Preset {
+    /// Hashes per second of a node; `None`: it does not mine.
+    pub fn hash_rate(&self, node: u32) -> Option<u64> {
+        let mining = self.nodes.mining.as_ref().filter(|mining| mining.nodes.contains(node))?;
+        let rate = HashPower::new(self, mining).rate(node, self.group(node))?;
+        // Nodes make whole tries.
+        Some(rate.round().max(1.0) as u64)
+    }
+
+    /// The miner with the lowest rate, and that rate before it is rounded.
+    pub(crate) fn weakest_miner(&self) -> Option<(u32, f64)> {
+        let mining = self.nodes.mining.as_ref()?;
+        let power = HashPower::new(self, mining);
+        let groups = &self.nodes.groups;
+        let rates = mining.nodes.iter(self.nodes.count).filter_map(|node| {
+            // Groups follow each other up to the last node.
+            let group = groups[..groups.partition_point(|group| group.first <= node)].last();
+            Some((node, power.rate(node, group)?))
+        });
+        rates.min_by(|(_, a), (_, b)| a.total_cmp(b))
+    }
+}
+
+/// The totals from which the rate of each miner follows.
+struct HashPower<'p> {
+    file: Option<&'p NetworkFile>,
+    /// Hashes per second of all miners.
+    total: u64,
+    /// The `hash_power` of all groups, in parts per million.
+    of_groups: u64,
+    /// The number of miners without one.
+    others: u64,
+}
+
+impl<'p> HashPower<'p> {
+    fn new(preset: &'p Preset, mining: &Mining) -> Self {
+        let miners = u64::from(mining.nodes.size(preset.nodes.count));
+        let (of_groups, others) = preset.nodes.hash_power();
+        Self { file: preset.topology.file(), total: miners.saturating_mul(mining.tries_per_second), of_groups, others }
+    }
+
+    fn rate(&self, miner: u32, group: Option<&Group>) -> Option<f64> {
+        if let Some(share) = self.file.and_then(|file| file.hash_power(miner)) {
+            return (share > 0.0).then_some(share * self.total as f64);
+        }
+
+        // Shares that were rounded are scaled.
+        let whole = if self.others == 0 { self.of_groups } else { u64::from(MILLION) };
+        let (power, nodes) = match group {
+            Some(Group { hash_power: Some(power), count, .. }) => (u64::from(*power), u64::from(*count)),
+            _ => (whole.saturating_sub(self.of_groups), self.others),
+        };
+        Some(self.total.saturating_mul(power) as f64 / (nodes * whole).max(1) as f64)
+    }
+}

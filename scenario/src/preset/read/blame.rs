@@ -1,0 +1,76 @@
+//! Says whether the preset or `--set` is to blame for mistakes.
+//!
+//! | Mistakes in the file | Blamed |
+//! |---|---|
+//! | None | The arguments, which then have them all |
+//! | One that it also has without changes | The preset |
+//! | Only ones that the changes cause, such as a fault on a node that is gone | The argument that causes one, found by bisection |
+
+use super::draw::Choice;
+use super::full_keys::suggest_full_keys;
+use super::run_stages;
+use super::sources::{ARGUMENTS, Origin, Sources};
+use crate::preset::PresetError;
+use crate::values::toml_errors::Report;
+use rumormill_node::small_set::SmallSet;
+use rumormill_node::util::sanitize;
+
+enum Culprit {
+    Preset,
+    Arguments,
+    /// The change at this index is valid, but a part of the file doesn't fit it.
+    Conflict(usize),
+}
+
+pub(super) fn blame(sources: &Sources<'_>, choice: Choice, mistakes: Report) -> PresetError {
+    let culprit = find_culprit(sources, choice, &mistakes);
+    let mut mistakes = suggest_full_keys(sources, mistakes);
+    let count = mistakes.count_distinct();
+    let mut paragraphs = sources.render(mistakes);
+
+    let name = match culprit {
+        Culprit::Preset => sources.file_name,
+        Culprit::Arguments => ARGUMENTS,
+        Culprit::Conflict(index) => {
+            let change = sanitize(&sources.changes[index]);
+            paragraphs.insert(0, format!("`{change}` doesn't fit the preset {:?}:", sources.file_name));
+            ARGUMENTS
+        }
+    };
+    PresetError::Wrong { name: name.to_owned(), mistakes: count, report: paragraphs.join("\n\n") }
+}
+
+fn find_culprit(sources: &Sources<'_>, choice: Choice, mistakes: &Report) -> Culprit {
+    if sources.changes.is_empty() {
+        return Culprit::Preset;
+    }
+    let in_file = positions_in_file(sources, mistakes);
+    if in_file.is_empty() {
+        return Culprit::Arguments;
+    }
+    if has_mistake_at(&in_file, &sources.with_first_changes(0), choice) {
+        return Culprit::Preset;
+    }
+
+    // The file has none of these mistakes after `good` changes, and at least one after `bad` changes.
+    let mut good: usize = 0;
+    let mut bad = sources.changes.len();
+    while good + 1 < bad {
+        let middle = good.midpoint(bad);
+        if has_mistake_at(&in_file, &sources.with_first_changes(middle), choice) {
+            bad = middle;
+        } else {
+            good = middle;
+        }
+    }
+    Culprit::Conflict(good)
+}
+
+fn has_mistake_at(positions: &SmallSet<usize>, sources: &Sources<'_>, choice: Choice) -> bool {
+    run_stages(sources, choice).is_err_and(|mistakes| !positions_in_file(sources, &mistakes).is_disjoint(positions))
+}
+
+fn positions_in_file(sources: &Sources<'_>, mistakes: &Report) -> SmallSet<usize> {
+    let spans = mistakes.errors().into_iter().map(|mistake| mistake.span);
+    spans.filter(|span| sources.origin(span) == Origin::File).map(|span| span.start).collect()
+}

@@ -1,0 +1,122 @@
+//! Suggests a full key for an unknown one in `--set`.
+//!
+//! In a file, a key stands in its table, so its neighbors are suggested. An argument has the whole path, which can be wrong in two ways:
+//!
+//! 1. Parts are misspelled: `link.latncy` means `links.latency`.
+//! 2. Its tables are missing or wrong: `latency` and `relay.latency` mean `links.latency`.
+
+use super::sources::Sources;
+use crate::preset::format::place::Place;
+use crate::values::toml_errors::{Diagnostic, Report, nearest};
+use rumormill_node::small_map::SmallMap;
+use std::cmp::Reverse;
+use std::sync::LazyLock;
+use toml::de::{DeTable, DeValue};
+
+/// Replaces each mistake at an unknown key of a change, if it's clear which key was meant.
+pub(super) fn suggest_full_keys(sources: &Sources<'_>, mistakes: Report) -> Report {
+    let mut unknown = Vec::new();
+    for change in sources.parse_changes() {
+        if let Ok(table) = &change.content {
+            find_unknown(table, &Place::root(), &[], &mut unknown);
+        }
+    }
+    let by_position: SmallMap<usize, Diagnostic> = unknown.into_iter().map(|key| (key.span.start, key)).collect();
+
+    let improved = Report::default();
+    for mistake in mistakes.errors() {
+        improved.add(by_position.get(&mistake.span.start).cloned().unwrap_or(mistake));
+    }
+    improved
+}
+
+/// `path` has led to `table`, and to `place` in the schema.
+fn find_unknown(table: &DeTable<'_>, place: &Place, path: &[&str], found: &mut Vec<Diagnostic>) {
+    for (key, value) in table {
+        let mut path = path.to_vec();
+        path.push(key.get_ref());
+
+        let inner = place.step(key.get_ref());
+        if inner.exists() {
+            if let DeValue::Table(table) = value.get_ref() {
+                find_unknown(table, &inner, &path, found);
+            }
+            continue;
+        }
+
+        path.extend(rest_of_path(value.get_ref()));
+        let meant = respelled(&path).map_or_else(|| in_other_tables(&path), |key| vec![key]);
+        if !meant.is_empty() {
+            let unknown = Diagnostic::new(key.span(), format!("unknown key `{}`", path.join(".")));
+            found.push(unknown.label(format!("did you mean `{}`?", meant.join("` or `"))));
+        }
+    }
+}
+
+/// A dotted key is parsed into nested tables with one key each.
+fn rest_of_path<'v>(mut value: &'v DeValue<'_>) -> Vec<&'v str> {
+    let mut path: Vec<&str> = Vec::new();
+    while let DeValue::Table(table) = value
+        && table.len() == 1
+        && let Some((key, inner)) = table.iter().next()
+    {
+        path.push(key.get_ref());
+        value = inner.get_ref();
+    }
+    path
+}
+
+/// The path with each unknown part replaced by the nearest key of its table.
+fn respelled(path: &[&str]) -> Option<String> {
+    let mut place = Place::root();
+    let mut parts = Vec::new();
+    for &written in path {
+        let part = if place.step(written).exists() { written } else { nearest(written, place.keys())? };
+        place = place.step(part);
+        parts.push(part);
+    }
+    Some(parts.join("."))
+}
+
+/// The best keys that end like the path. Several can be equally good.
+fn in_other_tables(path: &[&str]) -> Vec<String> {
+    static ALL: LazyLock<Vec<FullKey>> = LazyLock::new(|| FullKey::all_in(&Place::root(), &[], 0));
+
+    let Some((last, tables)) = path.split_last() else { return Vec::new() };
+    let Some(name) = nearest(last, ALL.iter().map(|key| key.name)) else { return Vec::new() };
+    let candidates = ALL.iter().filter(|key| key.name == name);
+    let best = candidates.clone().map(|key| key.rank(tables)).min();
+    candidates.filter(|key| Some(key.rank(tables)) == best).map(FullKey::text).collect()
+}
+
+/// A key of the schema.
+struct FullKey {
+    tables: Vec<&'static str>,
+    name: &'static str,
+    is_table: bool,
+    /// The tables and arrays around it.
+    depth: usize,
+}
+
+impl FullKey {
+    fn all_in(place: &Place, tables: &[&'static str], depth: usize) -> Vec<Self> {
+        let depth = depth + usize::from(place.is_array());
+        let mut all = Vec::new();
+        for name in place.keys() {
+            let inner = Self::all_in(&place.step(name), &[tables, &[name]].concat(), depth + 1);
+            all.push(Self { tables: tables.to_vec(), name, is_table: !inner.is_empty(), depth });
+            all.extend(inner);
+        }
+        all
+    }
+
+    /// The lowest rank is the best: in most of the tables that the user has named, a plain value, and near the top.
+    fn rank(&self, named: &[&str]) -> (Reverse<usize>, bool, usize) {
+        let shared = self.tables.iter().filter(|table| named.contains(table)).count();
+        (Reverse(shared), self.is_table, self.depth)
+    }
+
+    fn text(&self) -> String {
+        [&self.tables[..], &[self.name]].concat().join(".")
+    }
+}
