@@ -19,6 +19,9 @@ pub enum CliError {
 
 impl From<PresetError> for CliError {
     fn from(error: PresetError) -> Self {
+        if error.blames_changes() {
+            return Self::Usage(error.to_string());
+        }
         Self::Usage(format!("PRESET: {error}"))
     }
 }

@@ -65,6 +65,11 @@ fn other_invalid_values_are_named() {
 }
 
 #[test]
+fn mistake_in_set_is_not_blamed_on_the_preset() {
+    assert_usage_error(&["cluster", "--set", "latency=100ms"], &["error: --set has a mistake:", "did you mean `links.latency`?"]);
+}
+
+#[test]
 fn invalid_preset_is_shown_with_line_and_caret() {
     assert_usage_error(&["cluster", "ring-9"], &["PRESET", "ring-9", "rumormill preset list"]);
     assert_usage_error(&["cluster", "./no/such.toml"], &["PRESET", "./no/such.toml", "cannot read"]);

@@ -115,6 +115,13 @@ pub enum PresetError {
     },
 }
 
+impl PresetError {
+    /// Whether only the changes are to blame, and not the preset.
+    pub fn blames_changes(&self) -> bool {
+        matches!(self, Self::Wrong { name, .. } if name == ARGUMENTS)
+    }
+}
+
 fn subject(name: &str) -> String {
     if name == ARGUMENTS { name.to_owned() } else { format!("the preset {name:?}") }
 }
