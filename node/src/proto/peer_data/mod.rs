@@ -2,8 +2,10 @@
 //!
 //! This module is below `peers` and the components, so that `peers` depends on none of them.
 
+mod header_states;
 mod refused_chain;
 
+pub(crate) use header_states::{Credibility, HeaderFlow, Side};
 pub(crate) use refused_chain::RefusedChain;
 
 use super::limits::{
@@ -128,17 +130,6 @@ pub(crate) struct HeadersRequest {
     pub(crate) timeout: Duration,
 }
 
-/// Whether a peer's chain has this node's final block.
-#[derive(Clone, Copy, Default, PartialEq, Eq)]
-pub(crate) enum Side {
-    /// It has, or nothing else is known.
-    #[default]
-    Same,
-    Rival,
-    /// It had not, and the pending request for headers asks whether it has now.
-    Probed,
-}
-
 /// What synchronization knows about a peer.
 #[derive(Default)]
 pub(crate) struct PeerSync {
@@ -152,21 +143,16 @@ pub(crate) struct PeerSync {
     pub(crate) known_blocks: VecDeque<u64>,
     /// The latest block that the peer has, until its header is known.
     pub(crate) claimed_tip: Option<BlockId>,
-    /// Whether the peer announced a block on an unknown chain, whose headers are to be requested.
-    pub(crate) announced_more: bool,
+    /// Whether the peer is to be asked for headers, whatever work it claims: it has announced a block on an unknown chain, or it may
+    /// have left a chain that this node cannot follow.
+    pub(crate) is_due_for_headers: bool,
     pub(crate) headers_request: Option<HeadersRequest>,
-    /// Whether the peer sent as many new headers as fit into a message, so that more follow.
-    pub(crate) has_more_headers: bool,
-    /// Whether the peer has sent a header that was new.
-    pub(crate) has_proved: bool,
-    /// Whether the peer claimed more work than it then proved.
-    pub(crate) has_boasted: bool,
+    pub(crate) flow: HeaderFlow,
+    pub(crate) credibility: Credibility,
     pub(crate) side: Side,
     /// When the peer's headers are requested in full again, while it is on a rival branch.
     pub(crate) next_weighing: Time,
     pub(crate) refused: Option<Box<RefusedChain>>,
-    /// Whether the peer has sent the same full answer twice, because a locator is too sparse to come near its fork.
-    pub(crate) repeats_headers: bool,
     /// A chain of low work that the peer offers.
     pub(crate) low_work: Option<LowWorkChain>,
     /// Bodies requested from the peer.

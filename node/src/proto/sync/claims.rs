@@ -5,16 +5,17 @@
 //! while: it still asks them for their headers, but does not wait for them.
 
 use super::Synchronizer;
-use crate::chain::Ledger;
+use crate::chain::{BlockId, Ledger};
 use crate::proto::context::Context;
 use crate::proto::limits::CLAIM_TIMEOUT;
+use crate::proto::peer_data::{Credibility, Side};
 use crate::proto::peers::{Peer, Peers};
-use crate::proto::{Direction, Time};
+use crate::proto::{ConnectionId, Direction, Event, Time};
 use crate::wire::Capabilities;
 use std::time::Duration;
 
 fn is_unproven(peer: &Peer) -> bool {
-    peer.direction == Direction::Inbound && !peer.sync.has_proved
+    peer.direction == Direction::Inbound && peer.sync.credibility != Credibility::Proved
 }
 
 /// Until when the node distrusts unproven peers.
@@ -51,7 +52,11 @@ impl Synchronizer {
         let listens = peer.direction == Direction::Outbound
             || peer.listens.is_some()
             || peer.capabilities.has(Capabilities::ADDRESS_CHECKS);
-        peer.sync.has_proved || listens && !peer.sync.has_boasted && !Self::claims_more_work(peer, &self.ledger)
+        match peer.sync.credibility {
+            Credibility::Proved => true,
+            Credibility::Untested => listens && !Self::claims_more_work(peer, &self.ledger),
+            Credibility::Boasted => false,
+        }
     }
 
     /// Whether the node still waits for proof that a peer has a better chain.
@@ -70,6 +75,57 @@ impl Synchronizer {
         self.checks_claims = true;
         if more {
             self.claims_until = cx.now + CLAIM_TIMEOUT;
+        }
+    }
+
+    /// A peer has a block whose header is known, so it has its ancestors and at least its work.
+    pub(super) fn note_peer_chain(&self, cx: &mut Context, peers: &mut Peers, connection: ConnectionId, id: &BlockId) {
+        let (Some(work), Some(height)) = (self.ledger.work(id), self.ledger.header(id).map(|header| header.height)) else {
+            return;
+        };
+        let Some(peer) = peers.get_mut(&connection).filter(|_| !self.ledger.is_known_rival(id)) else { return };
+        if peer.sync.side == Side::Rival && self.ledger.final_block().is_some_and(|block| height >= block.height) {
+            peer.sync.side = Side::Same;
+        }
+        peer.note_announced_block(*id, cx.now);
+        peer.sync.work = peer.sync.work.max(work);
+        if peer.sync.best_known.and_then(|best| self.ledger.work(&best)).is_none_or(|known| known <= work) {
+            peer.sync.best_known = Some(*id);
+        }
+        if peer.sync.raise_height(height) {
+            cx.event(Event::PeerHeight { connection, height });
+        }
+    }
+
+    /// Headers also prove the chains of other peers that have them: they need not send the same ones.
+    pub(super) fn note_proven_tips(&self, cx: &mut Context, peers: &mut Peers) {
+        let is_proven = |id: &BlockId| self.ledger.header(id).is_some() && !self.ledger.is_invalid(id);
+        let claimed = peers.ready().filter_map(|(connection, peer)| Some((*connection, peer.sync.claimed_tip?)));
+        for (connection, tip) in claimed.filter(|(_, tip)| is_proven(tip)).collect::<Vec<_>>() {
+            self.note_peer_chain(cx, peers, connection, &tip);
+            if let Some(peer) = peers.get_mut(&connection) {
+                peer.sync.claimed_tip = None;
+                peer.sync.is_due_for_headers = false;
+            }
+        }
+    }
+
+    /// A peer sends no further headers. From now on only those that are known from it count, whatever it has claimed.
+    pub(super) fn end_claim(&mut self, cx: &mut Context, peers: &mut Peers, connection: ConnectionId) {
+        let Some(peer) = peers.get_mut(&connection) else { return };
+        let best = peer.sync.best_known.filter(|best| self.ledger.header(best).is_some()).unwrap_or(self.ledger.tip().id);
+        let proven = self.ledger.work(&best).unwrap_or(0);
+        if peer.sync.work <= proven {
+            return;
+        }
+
+        peer.sync.work = proven;
+        peer.sync.credibility.note_boast();
+        self.distrust.note_failure(peer, cx.now);
+
+        let height = self.ledger.header(&best).map_or(0, |header| header.height);
+        if std::mem::replace(&mut peer.sync.height, height) != height {
+            cx.event(Event::PeerHeight { connection, height });
         }
     }
 }

@@ -1,7 +1,11 @@
 //! Completes compact blocks with transactions from the mempool and from the sender.
+//!
+//! A compact block that the node does not expect announces a new block. If the node takes it up, it counts as requested from its sender.
+//! The node then fills it from the mempool, and asks the sender for the transactions that are missing, or for the whole block if they
+//! are many. A complete block goes the way of any other body.
 
 use super::Synchronizer;
-use crate::chain::{BlockId, Hash256, Mempool, Transaction};
+use crate::chain::{BlockId, Hash256, Header, Mempool, Transaction};
 use crate::proto::context::Context;
 use crate::proto::peers::Peers;
 use crate::proto::relay::blocks::PartialBlock;
@@ -10,6 +14,19 @@ use crate::wire::Message;
 use crate::wire::limits::MAX_IDS;
 use std::slice;
 use std::sync::Arc;
+
+/// What a compact block is to the node. The first case that applies decides.
+enum CompactCase {
+    /// The node waits for this block from its sender.
+    Expected,
+    /// An answer with an unknown header, which was never requested.
+    Unrequested,
+    /// The node has the body, or has requested it from another peer. Only the header counts.
+    Duplicate,
+    /// The sender owes as many bodies as it may. Only the header counts.
+    SenderBusy,
+    New,
+}
 
 impl Synchronizer {
     /// A compact block arrived: requested, or the announcement of a new block.
@@ -23,36 +40,22 @@ impl Synchronizer {
     ) {
         let Message::CompactBlock { answer, header, key, ids } = message else { return };
         let id = header.id();
-        let is_expected = |peers: &Peers| peers.get(&connection).is_some_and(|peer| peer.sync.bodies.contains(&id));
-        let was_expected = is_expected(peers);
-        if !was_expected {
-            if *answer && self.ledger.header(&id).is_none() {
-                // This was never requested.
-                return peers.penalize(cx, connection, Misbehavior::LateAnswer);
-            }
-            let is_duplicate = self.ledger.has_body(&id) || self.requests.contains_key(&id);
-            if is_duplicate {
+        match self.judge_compact(cx, peers, connection, &id, *answer) {
+            CompactCase::Expected => {}
+            CompactCase::Unrequested => return peers.penalize(cx, connection, Misbehavior::LateAnswer),
+            CompactCase::Duplicate => {
                 cx.report_dropped(Hash256(id.0), connection, DropReason::Duplicate);
-            }
-            if is_duplicate
-                || peers.get(&connection).is_none_or(|peer| peer.sync.bodies.len() >= cx.config.sync.parallel_downloads)
-            {
                 return self.on_headers(cx, peers, connection, false, slice::from_ref(header));
             }
-            // Before the header is added, so that the body is not requested from another peer.
-            self.expect_body(cx, peers, connection, id);
-            self.on_headers(cx, peers, connection, false, slice::from_ref(header));
-            if self.ledger.header(&id).is_none() || !is_expected(peers) {
-                self.remove_request(&id);
-                if let Some(peer) = peers.get_mut(&connection) {
-                    peer.sync.bodies.remove(&id);
-                }
-                return;
-            }
+            CompactCase::SenderBusy => return self.on_headers(cx, peers, connection, false, slice::from_ref(header)),
+            CompactCase::New => self.take_up(cx, peers, connection, id, header),
         }
+
+        // A refused header has left no request, and a second compact block for the same one is ignored.
         let request = self.requests.get_mut(&id).filter(|request| request.from == connection && !request.has_compact);
         let Some(request) = request else { return };
         request.has_compact = true;
+
         let partial = PartialBlock::new(*header, *key, ids, mempool);
         let indexes = partial.missing();
         if indexes.is_empty() {
@@ -62,6 +65,34 @@ impl Synchronizer {
         } else {
             request.partial = Some(Box::new(partial));
             peers.send(cx, connection, Message::GetBlockTransactions { id, indexes });
+        }
+    }
+
+    fn judge_compact(&self, cx: &Context, peers: &Peers, connection: ConnectionId, id: &BlockId, answer: bool) -> CompactCase {
+        if is_expected(peers, connection, id) {
+            CompactCase::Expected
+        } else if answer && self.ledger.header(id).is_none() {
+            CompactCase::Unrequested
+        } else if self.ledger.has_body(id) || self.requests.contains_key(id) {
+            CompactCase::Duplicate
+        } else if peers.get(&connection).is_none_or(|peer| peer.sync.bodies.len() >= cx.config.sync.parallel_downloads) {
+            CompactCase::SenderBusy
+        } else {
+            CompactCase::New
+        }
+    }
+
+    /// Adds the header of a new block, and counts its body as requested from the sender. If the header is refused, no request remains.
+    fn take_up(&mut self, cx: &mut Context, peers: &mut Peers, connection: ConnectionId, id: BlockId, header: &Header) {
+        // Before the header is added, so that the body is not requested from another peer.
+        self.expect_body(cx, peers, connection, id);
+        self.on_headers(cx, peers, connection, false, slice::from_ref(header));
+
+        if self.ledger.header(&id).is_none() || !is_expected(peers, connection, &id) {
+            self.remove_request(&id);
+            if let Some(peer) = peers.get_mut(&connection) {
+                peer.sync.bodies.remove(&id);
+            }
         }
     }
 
@@ -96,6 +127,10 @@ impl Synchronizer {
             None => peers.send(cx, connection, Message::GetBlock { id }),
         }
     }
+}
+
+fn is_expected(peers: &Peers, connection: ConnectionId, id: &BlockId) -> bool {
+    peers.get(&connection).is_some_and(|peer| peer.sync.bodies.contains(id))
 }
 
 #[cfg(test)]

@@ -4,12 +4,20 @@
 //! peer that withholds the bodies of its headers delays only its own branch. The bodies of new blocks arrive as compact blocks (as in
 //! BIP 152), and a new node can start from a snapshot of the state.
 //!
+//! A block takes four steps. `headers` stores its header, `body_requests` asks a peer for its body, `bodies` adds that to the ledger, and
+//! the driver validates it. A small new block arrives whole, and skips the first two.
+//!
+//! Two functions end nearly every handler, and start whatever has become possible: [`Synchronizer::advance`] the next validation, and
+//! [`Synchronizer::schedule`] the next requests.
+//!
 //! | File | Topic |
 //! |---|---|
-//! | `headers` | requests and checks headers, limits those without a validated block |
-//! | `claims` | limits the wait for proof of what peers claim |
+//! | `header_requests` | chooses the peer to ask for headers, and waits for its answer |
+//! | `headers` | checks and stores headers, limits those without a validated block |
+//! | `claims` | notes what peers claim and prove, and limits the wait for proof |
 //! | `low_work` | follows chains of low work without storing them |
-//! | `bodies` | requests bodies and adds them to the ledger |
+//! | `body_requests` | chooses the peers to ask for bodies, and waits for their answers |
+//! | `bodies` | adds bodies to the ledger, and handles their verdicts |
 //! | `compact` | completes compact blocks |
 //! | `snapshot` | starts from a downloaded state, and downloads the blocks before it |
 //! | `dropped` | notices that no peer has the next block any more |
@@ -19,9 +27,11 @@
 //! | `progress` | reports the phase of synchronization and the downloads |
 
 mod bodies;
+mod body_requests;
 mod claims;
 mod compact;
 mod dropped;
+mod header_requests;
 mod headers;
 mod low_work;
 mod obstacles;
@@ -32,15 +42,15 @@ mod wanted;
 
 use super::config;
 use super::context::Context;
-use super::limits::{BODY_SOURCES, KNOWN_BLOCKS_PER_PEER, RECENT_BLOCK_TIMES, SOUGHT_HEADERS};
+use super::limits::{BODY_SOURCES, KNOWN_BLOCKS_PER_PEER, SOUGHT_HEADERS};
 use super::peer_data::PeerSync;
 use super::peers::{Peers, Sender};
-use super::{ConnectionId, Contribution, Event, Misbehavior, Output, SyncMode, SyncPhase, Time};
-use crate::chain::{Block, BlockError, BlockId, Connected, Ledger, Need, Verdict};
+use super::{ConnectionId, Output, SyncMode, SyncPhase, Time};
+use crate::chain::{Block, BlockId, Ledger, Need};
 use crate::small_map::SmallMap;
 use crate::util::LogThrottle;
 use crate::wire::Hello;
-use bodies::BodyRequest;
+use body_requests::BodyRequest;
 use claims::Distrust;
 use dropped::Gap;
 use snapshot::StateDownload;
@@ -84,7 +94,7 @@ pub(crate) struct Synchronizer {
     reported_history: u64,
     gap: Option<Gap>,
     search: Search,
-    /// When the last [`Event::Downloads`] was emitted.
+    /// When the last [`Event::Downloads`](super::Event::Downloads) was emitted.
     reported_downloads: Option<Time>,
     /// Until when the node waits for proof of what its peers claim.
     claims_until: Time,
@@ -201,56 +211,6 @@ impl Synchronizer {
         }
         self.advance(cx);
         self.schedule(cx, peers);
-    }
-
-    /// A block was validated. [`Synchronizer::advance`] and [`Synchronizer::schedule`] have to follow.
-    pub(crate) fn on_validated(&mut self, cx: &mut Context, peers: &mut Peers, verdict: &Verdict) -> Connected {
-        let id = verdict.id;
-        let sender = self.senders.remove(&id);
-        if verdict.result.is_ok() {
-            self.refusals.remove(&id);
-            let recent = self.ledger.spec().block_time_ms * RECENT_BLOCK_TIMES;
-            if verdict.block.header.time.saturating_add(recent) < cx.clock() {
-                self.last_progress = cx.now;
-            }
-        }
-        let connected = self.ledger.connect(verdict);
-        match &connected {
-            Connected::Tip { .. } => {
-                if let Some(sender) = sender {
-                    self.note_proof(cx, false);
-                    peers.reward(cx, sender.connection, Contribution::Block);
-                }
-            }
-            Connected::Side(_) | Connected::Replayed | Connected::Stale => {}
-            Connected::Invalid(error @ BlockError::Unchecked) => {
-                // This is no peer's fault. The body is requested again, from another peer first.
-                cx.warn(format!("block {}: {error}", id.short()));
-                if let Some(sender) = sender {
-                    self.note_refusal(id, sender.connection, cx.now);
-                }
-            }
-            Connected::Invalid(error) => {
-                let forger = sender.as_ref().filter(|_| *error == BlockError::BodyMismatch);
-                let changed = forger.map(|sender| Box::new(super::ChangedBody::new(sender.id, &verdict.block)));
-                cx.event(Event::BlockInvalid { id, reason: error.clone(), changed });
-                if let Some(sender) = sender {
-                    if *error == BlockError::BodyMismatch {
-                        self.note_refusal(id, sender.connection, cx.now);
-                        // Its other bodies are probably wrong too. Requesting each only when its turn comes would take long.
-                        self.senders.retain(|id, other| {
-                            let is_wrong = other.id == sender.id;
-                            if is_wrong {
-                                self.ledger.forget_body(id);
-                            }
-                            !is_wrong
-                        });
-                    }
-                    peers.penalize_sender(cx, sender, Misbehavior::InvalidBlock);
-                }
-            }
-        }
-        connected
     }
 
     /// A connection was closed: what was requested over it is requested from other peers.

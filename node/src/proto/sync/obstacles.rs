@@ -79,7 +79,7 @@ impl Synchronizer {
                 }
                 Some(RefusedChain::Rival { .. }) => false,
             };
-            peer.sync.announced_more |= is_due;
+            peer.sync.is_due_for_headers |= is_due;
             self.has_offers |= is_due;
             self.has_obstacles = true;
 

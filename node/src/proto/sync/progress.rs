@@ -6,6 +6,7 @@
 use super::Synchronizer;
 use crate::proto::context::Context;
 use crate::proto::limits::{BODY_WINDOW, CATCH_UP_TIMEOUT, CLAIM_TIMEOUT, REPORTED_BRANCHES, STEADY_LAG, SYNC_REPORT};
+use crate::proto::peer_data::HeaderFlow;
 use crate::proto::peers::Peers;
 use crate::proto::{Event, PeerDownloads, SyncPhase, Time};
 use crate::small_map::SmallMap;
@@ -19,7 +20,7 @@ impl Synchronizer {
 
     /// Whether a synchronization is in progress.
     pub(crate) fn is_active(&self) -> bool {
-        !matches!(self.reported, None | Some((SyncPhase::Idle | SyncPhase::Synced | SyncPhase::Paused, _)))
+        self.reported.is_some_and(|(phase, _)| is_in_progress(phase))
     }
 
     /// Until when the node waits for the blocks of a heavier branch.
@@ -37,75 +38,99 @@ impl Synchronizer {
 
     /// Reports the phase when it changes, and at intervals while there is progress.
     pub(crate) fn report(&mut self, cx: &mut Context, peers: &Peers) {
-        let (tip, best) = (self.ledger.tip(), self.ledger.best_header());
         let has_peers = peers.ready().next().is_some();
         let had_peers = !matches!(self.reported, None | Some((SyncPhase::Idle | SyncPhase::Paused, _)));
         // Otherwise a peer that proves nothing could renew its claim by connecting again.
         if has_peers && !had_peers && !self.is_paused && std::mem::take(&mut self.checks_claims) {
             self.claims_until = cx.now + CLAIM_TIMEOUT;
         }
-        let is_behind = self.ledger.is_outweighed_by(best.work);
-        // A new block that is being downloaded does not change the phase.
-        let was_synced = matches!(self.reported, Some((SyncPhase::Synced, _)));
-        let is_synced = match is_behind {
-            true => was_synced && best.height <= tip.height.saturating_add(STEADY_LAG),
-            false => was_synced && self.checks_claims || !self.awaits_proof(cx, peers),
-        };
-        let phase = if self.is_paused {
+
+        let phase = self.phase(cx, peers);
+        // Peers without blocks prove nothing: others may follow that have some.
+        if phase == SyncPhase::Synced && self.checks_claims {
+            self.claims_until = cx.now;
+        }
+
+        if self.is_report_due(phase, cx.now) {
+            self.report_phase(cx, peers, phase);
+        }
+    }
+
+    fn phase(&self, cx: &Context, peers: &Peers) -> SyncPhase {
+        if self.is_paused {
             SyncPhase::Paused
-        } else if !has_peers {
+        } else if peers.ready().next().is_none() {
             SyncPhase::Idle
-        } else if is_synced {
+        } else if self.is_synced(cx, peers) {
             SyncPhase::Synced
         } else if self.state_download.is_some() {
             SyncPhase::State
-        } else if is_behind && !self.awaits_headers(peers) {
+        } else if self.ledger.is_outweighed_by(self.ledger.best_header().work) && !self.awaits_headers(peers) {
             let is_missing = self.ledger.best_branch().is_some_and(|branch| branch.missing_bodies(1).next().is_some());
             if self.requests.is_empty() && !is_missing { SyncPhase::Validating } else { SyncPhase::Blocks }
         } else if peers.ready().any(|(_, peer)| peer.sync.headers_request.is_some()) {
             SyncPhase::Headers
         } else {
             SyncPhase::Discovering
-        };
-        // Peers without blocks prove nothing: others may follow that have some.
-        if phase == SyncPhase::Synced && self.checks_claims {
-            self.claims_until = cx.now;
         }
-        let is_active = !matches!(phase, SyncPhase::Idle | SyncPhase::Synced | SyncPhase::Paused);
-        let history = self.ledger.first_block() - 1;
-        let has_more_history = history != self.reported_history;
-        let is_due = |(last, at): (SyncPhase, Time)| {
-            last != phase
-                || ((is_active || has_more_history) && (cx.now.since(at) >= SYNC_REPORT || history == 0 && has_more_history))
-        };
-        if self.reported.is_none_or(is_due) {
-            self.reported = Some((phase, cx.now));
-            // Only a part of a long chain's headers is known. A peer that sends them knows how many there are, but may lie.
-            let claimed = peers.ready().filter(|(_, peer)| peer.sync.has_more_headers).map(|(_, peer)| peer.sync.height).max();
-            let target = claimed.map_or(0, |claimed| claimed.min(self.possible_height(cx))).max(best.height).max(tip.height);
-            let (headers, downloaded) = (best.height.min(target), self.downloaded);
-            let state = self.state_download.as_ref().map(|download| download.percent());
-            self.reported_history = history;
-            cx.event(Event::Sync {
-                phase,
-                height: tip.height,
-                headers,
-                target,
-                downloaded,
-                from: self.headers_from,
-                state,
-                history,
-            });
-            if phase == SyncPhase::Synced {
-                self.downloaded = 0;
-            }
-            // The phase can change with every block.
-            let is_due = self.reported_downloads.is_none_or(|at| cx.now.since(at) >= SYNC_REPORT);
-            if is_due && matches!(phase, SyncPhase::Blocks | SyncPhase::Validating) {
-                self.reported_downloads = Some(cx.now);
-                cx.event(self.downloads(peers));
-            }
+    }
+
+    fn is_synced(&self, cx: &Context, peers: &Peers) -> bool {
+        let was_synced = matches!(self.reported, Some((SyncPhase::Synced, _)));
+        let best = self.ledger.best_header();
+        if self.ledger.is_outweighed_by(best.work) {
+            // A new block that is being downloaded does not change the phase.
+            return was_synced && best.height <= self.ledger.tip().height.saturating_add(STEADY_LAG);
         }
+        was_synced && self.checks_claims || !self.awaits_proof(cx, peers)
+    }
+
+    /// Number of blocks before the snapshot that are missing.
+    fn missing_history(&self) -> u64 {
+        self.ledger.first_block() - 1
+    }
+
+    fn is_report_due(&self, phase: SyncPhase, now: Time) -> bool {
+        let Some((reported, at)) = self.reported else { return true };
+        let has_more_history = self.missing_history() != self.reported_history;
+        let has_completed_history = has_more_history && self.missing_history() == 0;
+        let has_progress = is_in_progress(phase) || has_more_history;
+        phase != reported || has_completed_history || has_progress && now.since(at) >= SYNC_REPORT
+    }
+
+    fn report_phase(&mut self, cx: &mut Context, peers: &Peers, phase: SyncPhase) {
+        self.reported = Some((phase, cx.now));
+        self.reported_history = self.missing_history();
+        let target = self.target_height(cx, peers);
+        cx.event(Event::Sync {
+            phase,
+            height: self.ledger.tip().height,
+            headers: self.ledger.best_header().height.min(target),
+            target,
+            downloaded: self.downloaded,
+            from: self.headers_from,
+            state: self.state_download.as_ref().map(|download| download.percent()),
+            history: self.reported_history,
+        });
+        if phase == SyncPhase::Synced {
+            self.downloaded = 0;
+        }
+
+        // The phase can change with every block.
+        let is_due = self.reported_downloads.is_none_or(|at| cx.now.since(at) >= SYNC_REPORT);
+        if is_due && matches!(phase, SyncPhase::Blocks | SyncPhase::Validating) {
+            self.reported_downloads = Some(cx.now);
+            cx.event(self.downloads(peers));
+        }
+    }
+
+    /// The height at which the synchronization will end, as far as that is known.
+    fn target_height(&self, cx: &Context, peers: &Peers) -> u64 {
+        // Only a part of a long chain's headers is known. A peer that sends them knows how many there are, but may lie.
+        let senders = peers.ready().filter(|(_, peer)| peer.sync.flow == HeaderFlow::Advancing);
+        let claimed = senders.map(|(_, peer)| peer.sync.height).max();
+        let believed = claimed.map_or(0, |claimed| claimed.min(self.possible_height(cx)));
+        believed.max(self.ledger.best_header().height).max(self.ledger.tip().height)
     }
 
     fn downloads(&self, peers: &Peers) -> Event {
@@ -129,6 +154,10 @@ impl Synchronizer {
         });
         Event::Downloads { peers: peers.collect(), requested, downloaded }
     }
+}
+
+fn is_in_progress(phase: SyncPhase) -> bool {
+    !matches!(phase, SyncPhase::Idle | SyncPhase::Synced | SyncPhase::Paused)
 }
 
 /// Adds a height above all others to ranges of heights.

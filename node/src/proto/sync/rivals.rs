@@ -22,7 +22,8 @@ fn note_rival(sync: &mut PeerSync, now: Time) {
         sync.next_weighing = now + RIVAL_WEIGHING;
     }
     (sync.work, sync.best_known, sync.claimed_tip, sync.low_work) = (0, None, None, None);
-    (sync.has_more_headers, sync.announced_more) = (false, false);
+    sync.flow.stall();
+    sync.is_due_for_headers = false;
 }
 
 /// The known block from which the peer's rival branch goes on, if it has proved one.
@@ -50,7 +51,7 @@ impl Synchronizer {
             let Some(header) = best.and_then(|best| self.ledger.header(&best)).copied() else { continue };
             note_rival(&mut peer.sync, cx.now);
             self.note_rival_chain(cx, &mut peer.sync, slice::from_ref(&header));
-            peer.sync.announced_more = true;
+            peer.sync.is_due_for_headers = true;
         }
         // The tip may also have less work than before.
         self.has_offers = true;
@@ -90,7 +91,7 @@ impl Synchronizer {
             let has_returned = !has_stayed && first.is_none_or(|first| first.height > 1);
 
             peer.sync.side = if has_returned { Side::Same } else { Side::Rival };
-            peer.sync.announced_more |= has_returned;
+            peer.sync.is_due_for_headers |= has_returned;
             if !has_stayed {
                 peer.sync.refused = None;
             }

@@ -8,6 +8,7 @@ use crate::proto::limits::{
     ANSWER_TIMEOUT, EXPECTED_BODY, HISTORY_BLOCKS, HISTORY_BYTES, LONGEST_ANSWER_TIMEOUT, STATE_PART_TIMEOUT,
     STATE_PARTS_PER_PEER,
 };
+use crate::proto::peer_data::HeaderFlow;
 use crate::proto::peers::{Peer, Peers};
 use crate::proto::timers::Timer;
 use crate::proto::{ConnectionId, Event, Failure, Misbehavior, Requested, Time};
@@ -76,7 +77,8 @@ impl Synchronizer {
     /// Whether the node looks for a snapshot, and a peer is in the middle of sending the headers of the best branch.
     pub(super) fn awaits_headers(&self, peers: &Peers) -> bool {
         let is_on_best_branch = |id: BlockId| self.ledger.best_branch().is_some_and(|best| best.shared_height(&id).is_some());
-        let continues = |peer: &Peer| peer.sync.has_more_headers && peer.sync.best_known.is_some_and(is_on_best_branch);
+        let continues =
+            |peer: &Peer| peer.sync.flow == HeaderFlow::Advancing && peer.sync.best_known.is_some_and(is_on_best_branch);
         self.uses_snapshot && peers.ready().any(|(_, peer)| continues(peer))
     }
 

@@ -1,8 +1,8 @@
 use super::*;
-use crate::chain::Header;
+use crate::chain::{Connected, Header};
 use crate::proto::limits::{BODIES_PER_PEER, OUTBOX_BYTES, SYNC_REPORT};
 use crate::proto::testing::{Fixture, peer_keys};
-use crate::proto::{CloseReason, Config, Direction, DisconnectReason, PeerDownloads};
+use crate::proto::{CloseReason, Config, Contribution, Direction, DisconnectReason, Event, Misbehavior, PeerDownloads};
 use crate::testing::chain::{Builder, easy_spec, pay};
 use crate::wire::Message;
 use std::collections::BTreeSet;

@@ -1,0 +1,84 @@
+//! The states that a peer's headers put it in. They are independent of each other.
+
+/// Where a peer's answers to requests for headers stand. An answer is *full* if it has as many headers as fit into a message, so that
+/// more follow.
+///
+/// | Event | Next state |
+/// |---|---|
+/// | a full answer with a new header | `Advancing` |
+/// | a full answer without one, which ends with the peer's best known block | `Repeating` |
+/// | another full answer without one | `Repeating` stays, otherwise `Idle` |
+/// | any other answer that reaches the ledger | `Idle` |
+/// | no answer in time, or a header of a rival branch | `Repeating` stays, otherwise `Idle` |
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) enum HeaderFlow {
+    #[default]
+    Idle,
+    /// The peer is in the middle of sending a long chain.
+    Advancing,
+    /// The peer sends the same headers again, because a locator from the tip is too sparse to come near its fork. The next one starts
+    /// at its best known block.
+    Repeating,
+}
+
+impl HeaderFlow {
+    /// No new headers are on their way.
+    pub(crate) fn stall(&mut self) {
+        if *self == Self::Advancing {
+            *self = Self::Idle;
+        }
+    }
+}
+
+/// What has become of a peer's claims about its chain.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) enum Credibility {
+    #[default]
+    Untested,
+    /// It claimed more work than it then proved.
+    Boasted,
+    /// It has sent a header that was new. That takes work, so it counts whatever the peer has claimed before or since.
+    Proved,
+}
+
+impl Credibility {
+    pub(crate) fn note_boast(&mut self) {
+        if *self == Self::Untested {
+            *self = Self::Boasted;
+        }
+    }
+}
+
+/// Whether a peer's chain has this node's final block.
+#[derive(Clone, Copy, Default, PartialEq, Eq)]
+pub(crate) enum Side {
+    /// It has, or nothing else is known.
+    #[default]
+    Same,
+    Rival,
+    /// It had not, and the pending request for headers asks whether it has now.
+    Probed,
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn repetition_is_remembered_across_a_stall() {
+        let mut flows = [HeaderFlow::Idle, HeaderFlow::Advancing, HeaderFlow::Repeating];
+        for flow in &mut flows {
+            flow.stall();
+        }
+        assert_eq!(flows, [HeaderFlow::Idle, HeaderFlow::Idle, HeaderFlow::Repeating]);
+    }
+
+    #[test]
+    fn boast_does_not_undo_a_proof() {
+        let mut peers = [Credibility::Untested, Credibility::Boasted, Credibility::Proved];
+        for peer in &mut peers {
+            peer.note_boast();
+        }
+        assert_eq!(peers, [Credibility::Boasted, Credibility::Boasted, Credibility::Proved]);
+    }
+}

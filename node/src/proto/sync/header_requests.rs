@@ -1,0 +1,222 @@
+//! Requests headers, and waits for them.
+//!
+//! The node waits for one peer at a time, so that it does not get the same headers from all. It asks those that claim a better chain,
+//! and then those that are due for another reason. A peer that falls silent keeps its request until the timeout, but the node no longer
+//! waits for it, and asks the next one.
+
+use super::Synchronizer;
+use crate::chain::{BlockId, Ledger};
+use crate::proto::context::Context;
+use crate::proto::limits::{ANSWER_TIMEOUT, HEADERS_PATIENCE, HEADERS_TRIPS, LONGEST_ANSWER_TIMEOUT};
+use crate::proto::peer_data::{HeaderFlow, HeadersRequest, RefusedChain, Side};
+use crate::proto::peers::{Peer, Peers};
+use crate::proto::timers::Timer;
+use crate::proto::{ConnectionId, Direction, Event, Requested, Time};
+use crate::wire::Message;
+use crate::wire::limits::MAX_HEADERS;
+use std::cmp::Reverse;
+use std::time::Duration;
+
+/// What a peer that sends an answer was asked for.
+pub(super) enum Asked {
+    Nothing,
+    /// Whether it has left its rival branch.
+    Probe,
+    Headers,
+}
+
+/// Why an answer is not complete yet.
+enum Delay {
+    /// Parts of it arrive. The node checks again at this time.
+    Arriving(Time),
+    /// Nothing arrives, but the timeout has not passed.
+    Silent,
+    /// The timeout has passed, and parts still arrive.
+    SlowPeer,
+    /// The timeout has passed, but no other peer has answered either. This node's own connection may be slow: headers can take long
+    /// where pongs still pass.
+    SlowLine,
+    /// The timeout has passed, and nothing excuses that.
+    Unanswered,
+}
+
+impl Synchronizer {
+    /// Requests headers from the peer that claims the most work, unless a request is pending.
+    pub(super) fn request_best_headers(&mut self, cx: &mut Context, peers: &mut Peers) {
+        if self.headers_from.is_some_and(|from| peers.get(&from).is_some_and(is_pending)) {
+            return;
+        }
+        self.headers_from = None;
+        let offers = |peer: &Peer| peer.sync.is_due_for_headers || Self::claims_better_chain(peer, &self.ledger);
+        let any_offers = || peers.ready().any(|(_, peer)| offers(peer));
+        debug_assert!(self.has_offers || !any_offers(), "a peer offers headers unnoticed");
+        self.has_offers = self.has_offers && any_offers();
+        // A request to a distrusted peer leaves room for another one.
+        while self.has_offers
+            && self.headers_from.is_none()
+            && !self.is_paused
+            && let Some(connection) = self.best_source_of_headers(peers)
+        {
+            self.request_headers(cx, peers, connection);
+        }
+    }
+
+    fn best_source_of_headers(&self, peers: &Peers) -> Option<ConnectionId> {
+        // Headers are cheap to make up, so only as many of a chain are stored as are needed to download its blocks.
+        let needs_more = |peer: &Peer| {
+            self.uses_snapshot || peer.sync.best_known.map_or(0, |best| self.ledger.headers_ahead(&best)) < MAX_HEADERS
+        };
+        let better = peers
+            .ready()
+            .filter(|(_, peer)| !is_pending(peer) && Self::claims_better_chain(peer, &self.ledger) && needs_more(peer));
+        // Outbound peers come first: an inbound one may claim any amount of work.
+        let best = better.max_by_key(|(connection, peer)| {
+            let outbound = peer.direction == Direction::Outbound;
+            // The peer that has proved the most continues, so that others do not send the same headers.
+            let proven = peer.sync.best_known.and_then(|best| self.ledger.work(&best));
+            (!peer.sync.withholding, outbound, peer.sync.work, proven, peer.health.score(), Reverse(**connection))
+        });
+        let due = || peers.ready().find(|(_, peer)| !is_pending(peer) && peer.sync.is_due_for_headers);
+        best.or_else(due).map(|(connection, _)| *connection)
+    }
+
+    /// Requests the headers after those known from a peer.
+    fn request_headers(&mut self, cx: &mut Context, peers: &mut Peers, connection: ConnectionId) {
+        let Some(peer) = peers.get(&connection) else { return };
+        let start = match peer.sync.best_known {
+            Some(best) if peer.sync.flow == HeaderFlow::Repeating || !is_on_main_chain(&self.ledger, &best) => best,
+            _ => self.ledger.tip().id,
+        };
+
+        let locator = self.ledger.locator(&start);
+        self.request_headers_after(cx, peers, connection, locator);
+    }
+
+    pub(super) fn request_headers_after(
+        &mut self,
+        cx: &mut Context,
+        peers: &mut Peers,
+        connection: ConnectionId,
+        locator: Vec<BlockId>,
+    ) {
+        let Some(peer) = peers.get_mut(&connection).filter(|peer| peer.is_ready()) else { return };
+        if peer.sync.headers_request.is_some() || self.is_paused {
+            return;
+        }
+        let request = cx.next_request();
+        peer.sync.is_due_for_headers = false;
+        if !self.distrust.applies_to(peer, cx.now) {
+            self.headers_from.get_or_insert(connection);
+        }
+        peer.sync.headers_request = Some(HeadersRequest {
+            request,
+            at: cx.now,
+            timeout: ANSWER_TIMEOUT.max(cx.config.timing.shortest_request_timeout()),
+        });
+        let message = self.probe(peer, cx.now).unwrap_or(Message::GetHeaders { locator });
+        let patience = headers_patience(cx, peers, connection);
+        cx.set_timer(patience, Timer::Headers(connection, request));
+        cx.event(Event::RequestSent { connection, request: Requested::Headers });
+        peers.send(cx, connection, message);
+    }
+
+    /// An answer has arrived, which ends the peer's request. It may also belong to one that the node has given up.
+    pub(super) fn end_headers_request(&mut self, peer: &mut Peer, now: Time) -> Asked {
+        if peer.sync.headers_request.take().is_none() && !peer.ping.take_unanswered() {
+            return Asked::Nothing;
+        }
+
+        peer.note_answer(now);
+        self.has_offers = true;
+        if peer.sync.side == Side::Probed {
+            return Asked::Probe;
+        }
+
+        // The answer shows anew what is still ahead of the clock.
+        peer.sync.refused.take_if(|chain| matches!(**chain, RefusedChain::FromTheFuture { .. }));
+        Asked::Headers
+    }
+
+    /// A request for headers was not answered in time.
+    pub(crate) fn on_headers_timer(&mut self, cx: &mut Context, peers: &mut Peers, connection: ConnectionId, request: u64) {
+        let Some(delay) = judge_delay(cx, peers, connection, request) else { return };
+        let Some(peer) = peers.get_mut(&connection) else { return };
+        let Some(pending) = &mut peer.sync.headers_request else { return };
+
+        let timer = Timer::Headers(connection, request);
+        match delay {
+            Delay::Arriving(next_check) => cx.timers.set(next_check, timer),
+            Delay::Silent => {
+                cx.timers.set(pending.at + pending.timeout, timer);
+                self.ask_another_peer(cx, peers, connection);
+            }
+            Delay::SlowPeer => cx.timers.set(double_timeout(pending), timer),
+            Delay::SlowLine => {
+                cx.timers.set(double_timeout(pending), timer);
+                self.ask_another_peer(cx, peers, connection);
+            }
+            Delay::Unanswered => {
+                peer.sync.headers_request = None;
+                peer.sync.flow.stall();
+                peer.note_request(false);
+                self.end_claim(cx, peers, connection);
+                peers.on_request_timeout(cx, connection);
+                self.schedule(cx, peers);
+            }
+        }
+    }
+
+    /// The headers of a peer are late. They may still arrive, and meanwhile they are requested from another peer.
+    fn ask_another_peer(&mut self, cx: &mut Context, peers: &mut Peers, late: ConnectionId) {
+        if let Some(peer) = peers.get(&late) {
+            self.distrust.note_failure(peer, cx.now);
+        }
+        self.headers_from.take_if(|from| *from == late);
+        self.schedule(cx, peers);
+    }
+}
+
+fn is_pending(peer: &Peer) -> bool {
+    peer.sync.headers_request.is_some()
+}
+
+fn is_on_main_chain(ledger: &Ledger, id: &BlockId) -> bool {
+    ledger.header(id).is_some_and(|header| ledger.at_height(header.height) == Some(*id))
+}
+
+/// `None` if the request is not pending any more.
+fn judge_delay(cx: &Context, peers: &Peers, connection: ConnectionId, request: u64) -> Option<Delay> {
+    let peer = peers.get(&connection)?;
+    let pending = peer.sync.headers_request.as_ref().filter(|pending| pending.request == request)?;
+    let deadline = pending.at + pending.timeout;
+    let silent_since = peer.last_answer(pending.at);
+    let patient_until = silent_since + headers_patience(cx, peers, connection);
+
+    let delay = if cx.now < deadline.min(patient_until) {
+        Delay::Arriving(deadline.min(patient_until))
+    } else if cx.now < deadline {
+        Delay::Silent
+    } else if pending.timeout >= LONGEST_ANSWER_TIMEOUT {
+        Delay::Unanswered
+    } else if cx.now < silent_since + ANSWER_TIMEOUT {
+        Delay::SlowPeer
+    } else if !peers.has_answer_from_others(connection, pending.at) {
+        Delay::SlowLine
+    } else {
+        Delay::Unanswered
+    };
+    Some(delay)
+}
+
+/// Returns the new deadline.
+fn double_timeout(request: &mut HeadersRequest) -> Time {
+    request.timeout = (request.timeout * 2).min(LONGEST_ANSWER_TIMEOUT);
+    request.at + request.timeout
+}
+
+/// If a peer sends no part of the requested headers for this time, another one is asked as well.
+fn headers_patience(cx: &Context, peers: &Peers, connection: ConnectionId) -> Duration {
+    let trips = peers.get(&connection).and_then(|peer| peer.ping.rtt).map(|trip| trip * HEADERS_TRIPS);
+    // `clamp` panics if the first bound is above the other.
+    trips.unwrap_or(HEADERS_PATIENCE).min(ANSWER_TIMEOUT).max(cx.config.timing.shortest_request_timeout())
+}
