@@ -159,10 +159,26 @@ pub struct Relay {
     pub mesh: usize,
 }
 
+/// How peers get new transactions.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum RelayMode {
+    /// All get them in full.
+    Push,
+    /// All get their ids.
+    Announce,
+    /// Some get them in full, and the others their ids.
+    Mixed,
+}
+
 impl Relay {
-    /// Whether some peers get transactions in full, and the others their ids.
-    pub(super) fn is_mixed(&self) -> bool {
-        !self.push_transactions && !self.announce_transactions
+    pub(super) fn mode(&self) -> RelayMode {
+        if self.push_transactions {
+            RelayMode::Push
+        } else if self.announce_transactions {
+            RelayMode::Announce
+        } else {
+            RelayMode::Mixed
+        }
     }
 }
 

@@ -2,50 +2,114 @@
 //!
 //! At first, nodes send them in full to all peers. A node that gets them from more than a few peers asks the others to only announce
 //! them. Over the links that remain, a transaction needs one latency per hop, and few copies are redundant. The announcements follow
-//! later, for nodes that missed it.
+//! later, for nodes that missed it. That is the mixed mode; the two others treat all peers alike. The first row that applies gives the
+//! route of a transaction to a peer:
+//!
+//! | Mode | Peer | Route |
+//! |---|---|---|
+//! | push | any | in full |
+//! | announce | any | its id |
+//! | mixed | Its pong is overdue | its id, late |
+//! | mixed | It has asked for announcements, and the transaction is from another peer | its id, late |
+//! | mixed | It is too old to ask for that | its id |
+//! | mixed | any other | in full |
+//!
+//! Transactions and ids are queued for each peer, and leave in batches, when a timer fires. In the mixed mode, the first ones after a
+//! pause leave at once.
 
 use super::Relay;
 use crate::chain::{Hash256, Mempool, Transaction, TxId};
-use crate::proto::ConnectionId;
+use crate::proto::config::RelayMode;
 use crate::proto::context::Context;
 use crate::proto::limits::{FULL_LINKS, LATE_ANNOUNCEMENT, SEEN_IDS, TRANSACTIONS_BYTES};
+use crate::proto::payments::Origin;
 use crate::proto::peers::{Peer, Peers};
 use crate::proto::timers::Timer;
+use crate::proto::{ConnectionId, Time};
 use crate::wire::limits::MAX_IDS;
 use crate::wire::{Capabilities, Message};
 use rand::RngExt;
 use std::time::Duration;
 
+/// How a new transaction reaches a peer.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Route {
+    InFull,
+    Id,
+    /// Its id, unless the peer has announced it by then.
+    LateId,
+}
+
+impl Route {
+    /// Applies the table at the top of this file. `None` if the peer takes no transactions.
+    fn to(peer: &Peer, mode: RelayMode, origin: Origin, now: Time) -> Option<Self> {
+        if !relays(peer) {
+            return None;
+        }
+        Some(match mode {
+            RelayMode::Push => Self::InFull,
+            RelayMode::Announce => Self::Id,
+            // More bytes would only delay a slow peer, and the end of a dead connection.
+            RelayMode::Mixed if peer.ping.is_overdue(now, LATE_ANNOUNCEMENT) => Self::LateId,
+            // Nobody else can send the peer a transaction of this node.
+            RelayMode::Mixed if peer.relay.announce_only && origin == Origin::Peer => Self::LateId,
+            RelayMode::Mixed if !peer.capabilities.has(Capabilities::ANNOUNCE_ONLY) => Self::Id,
+            RelayMode::Mixed => Self::InFull,
+        })
+    }
+}
+
+/// When the queues of the peers are sent next.
+#[derive(Clone, Copy)]
+pub(super) enum Pace {
+    /// No timer is set. In the mixed mode, a batch may leave from this time on.
+    Idle { next_batch: Time },
+    /// [`Timer::Announce`] is set, and sends whatever is queued until then.
+    Collecting,
+}
+
 impl Relay {
-    /// Sends or announces new transactions to all peers that do not have them. Those that were submitted to this node (`is_own`) go
-    /// to all peers in full, because nobody else has them.
-    pub(super) fn announce(&mut self, cx: &mut Context, peers: &mut Peers, mempool: &Mempool, ids: &[TxId], is_own: bool) {
-        let (mixed, mut any, mut late) = (cx.config.relay.is_mixed(), false, false);
+    /// Sends or announces new transactions to all peers that do not have them.
+    pub(super) fn announce(&mut self, cx: &mut Context, peers: &mut Peers, mempool: &Mempool, ids: &[TxId], origin: Origin) {
+        if ids.is_empty() {
+            return;
+        }
+        let mode = cx.config.relay.mode();
+
+        let queued = self.enqueue(peers, ids, mode, origin, cx.now);
+        if peers.values().any(|peer| Route::to(peer, mode, origin, cx.now) == Some(Route::LateId)) {
+            self.announce_late(cx, ids);
+        }
+        if queued == 0 {
+            return;
+        }
+
+        match self.pace {
+            Pace::Idle { next_batch } if mode == RelayMode::Mixed && cx.now >= next_batch => {
+                self.send_announcements(cx, peers, mempool);
+            }
+            Pace::Idle { .. } | Pace::Collecting => self.start_collecting(cx),
+        }
+    }
+
+    /// Queues transactions for the peers that lack them, except on late routes. Returns the number of new entries in all queues.
+    fn enqueue(&mut self, peers: &mut Peers, ids: &[TxId], mode: RelayMode, origin: Origin, now: Time) -> usize {
+        let mut queued = 0;
         for id in ids {
-            let mut holders = self.inventory.entry(*id, cx.now);
-            for (connection, peer) in peers.iter_mut().filter(|(_, peer)| relays(peer)) {
-                // More bytes would only delay a slow peer, and the end of a dead connection.
-                let is_slow = peer.ping.is_overdue(cx.now, LATE_ANNOUNCEMENT);
-                if mixed && (is_slow || peer.relay.announce_only && !is_own) {
-                    late = true;
-                } else if holders.add(*connection) {
-                    let in_full =
-                        cx.config.relay.push_transactions || mixed && peer.capabilities.has(Capabilities::ANNOUNCE_ONLY);
-                    let queue = if in_full { &mut peer.relay.transactions } else { &mut peer.relay.announcements };
+            let mut holders = self.inventory.entry(*id, now);
+            for (connection, peer) in peers.iter_mut() {
+                let queue = match Route::to(peer, mode, origin, now) {
+                    Some(Route::InFull) => &mut peer.relay.transactions,
+                    Some(Route::Id) => &mut peer.relay.announcements,
+                    Some(Route::LateId) | None => continue,
+                };
+                if holders.add(*connection) {
                     queue.push(*id);
-                    any = true;
+                    queued += 1;
                 }
             }
         }
-        if late {
-            self.announce_late(cx, ids);
-        }
-        // Only what follows other announcements soon is collected.
-        if any && mixed && !self.announcing && cx.now >= self.next_announcement {
-            self.send_announcements(cx, peers, mempool);
-        } else if any {
-            self.schedule_announcements(cx);
-        }
+        queued
     }
 
     /// Announces transactions to one peer.
@@ -57,28 +121,33 @@ impl Relay {
             }
         }
         if !peer.relay.announcements.is_empty() {
-            self.schedule_announcements(cx);
+            self.start_collecting(cx);
         }
     }
 
-    fn schedule_announcements(&mut self, cx: &mut Context) {
-        if !self.announcing {
-            self.announcing = true;
-            let mixed = cx.config.relay.is_mixed();
-            let wait = if mixed { self.next_announcement.since(cx.now) } else { cx.config.timing.announce };
-            cx.set_timer(wait, Timer::Announce);
-        }
+    /// Sets the timer for the next batch, unless it is set.
+    fn start_collecting(&mut self, cx: &mut Context) {
+        let Pace::Idle { next_batch } = self.pace else { return };
+        let wait = match cx.config.relay.mode() {
+            RelayMode::Mixed => next_batch.since(cx.now),
+            RelayMode::Push | RelayMode::Announce => cx.config.timing.announce,
+        };
+        cx.set_timer(wait, Timer::Announce);
+        self.pace = Pace::Collecting;
     }
 
     /// Sends what was collected.
     pub(crate) fn on_announce_timer(&mut self, cx: &mut Context, peers: &mut Peers, mempool: &Mempool) {
-        self.announcing = false;
+        self.pace = Pace::Idle { next_batch: cx.now };
         self.send_announcements(cx, peers, mempool);
     }
 
     /// Sends the queued transactions and announcements. Peers with the same ones share a message.
     fn send_announcements(&mut self, cx: &mut Context, peers: &mut Peers, mempool: &Mempool) {
-        self.next_announcement = cx.now + cx.config.timing.announce;
+        if let Pace::Idle { next_batch } = &mut self.pace {
+            *next_batch = cx.now + cx.config.timing.announce;
+        }
+
         let mut in_full = Batches::default();
         let mut announced = Batches::default();
         for (connection, peer) in peers.iter_mut().filter(|(_, peer)| peer.is_ready()) {
@@ -139,8 +208,8 @@ impl Relay {
 
     /// Asks a peer to announce transactions instead of sending them.
     pub(crate) fn decline_transactions(&self, cx: &mut Context, peers: &mut Peers, connection: ConnectionId) {
-        let mixed = cx.config.relay.is_mixed();
-        if let Some(peer) = peers.get_mut(&connection).filter(|peer| mixed && sends_in_full(peer)) {
+        let Some(peer) = peers.get_mut(&connection) else { return };
+        if cx.config.relay.mode() == RelayMode::Mixed && sends_in_full(peer) {
             peer.relay.declined = true;
             peers.send(cx, connection, Message::AnnounceOnly);
         }
@@ -202,4 +271,35 @@ fn set_late_timer(cx: &mut Context) {
     // Random, so that usually only one of two peers announces.
     let after = cx.rng.random_range(late_time(cx)..late_time(cx) * 2);
     cx.set_timer(after, Timer::AnnounceLate);
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::proto::testing::Fixture;
+    use crate::proto::{Config, Direction};
+
+    #[test]
+    fn only_the_mixed_mode_tells_peers_apart() {
+        use Route::{Id, InFull, LateId};
+        let mut fixture = Fixture::new(Config::default());
+        let connection = fixture.add_peer(1, Direction::Inbound);
+        let now = fixture.cx.now;
+        let peer = fixture.peers.get_mut(&connection).unwrap();
+        let modes = [RelayMode::Push, RelayMode::Announce, RelayMode::Mixed];
+        let routes = |peer: &Peer, origin| modes.map(|mode| Route::to(peer, mode, origin, now));
+
+        assert_eq!(routes(peer, Origin::Peer), [InFull, Id, Id].map(Some), "an older node");
+
+        peer.capabilities.0 |= Capabilities::ANNOUNCE_ONLY.0;
+        assert_eq!(routes(peer, Origin::Peer), [InFull, Id, InFull].map(Some));
+
+        peer.relay.announce_only = true;
+        assert_eq!(routes(peer, Origin::Peer), [InFull, Id, LateId].map(Some));
+        assert_eq!(routes(peer, Origin::User), [InFull, Id, InFull].map(Some));
+        assert_eq!(routes(peer, Origin::Traffic), [InFull, Id, InFull].map(Some));
+
+        peer.capabilities = Capabilities(0);
+        assert_eq!(routes(peer, Origin::User), [None; 3]);
+    }
 }

@@ -1,11 +1,22 @@
 //! Announces new blocks, and serves blocks.
+//!
+//! A new tip goes to each peer that is not known to have it, in one of four forms. The *first* peers are the `fan_out` ones with the best
+//! reputation, among those that get no proof. The first row that applies decides:
+//!
+//! | Block | Peer | Form |
+//! |---|---|---|
+//! | This node's own, with a proof of space | It confirms such proofs | the proof, which is the header |
+//! | any | not one of the first | the header |
+//! | Large enough for the compact form, and both sides use that | one of the first | the compact block, or the header if it is padded |
+//! | Small enough to be sent without a request | one of the first | the whole block |
+//! | any other | one of the first | the header |
 
 use super::Relay;
 use crate::chain::{Block, BlockId, Hash256, Header, Ledger, Mempool, Seal, Transaction};
 use crate::proto::context::Context;
 use crate::proto::limits::{COMPACT_BLOCK_BYTES, EAGER_BLOCK_BYTES, LOADS_PER_PEER};
 use crate::proto::peers::{Peer, Peers};
-use crate::proto::{ConnectionId, Event, Output};
+use crate::proto::{ConnectionId, Event, Output, Time};
 use crate::small_map::SmallMap;
 use crate::wire::limits::MAX_IDS;
 use crate::wire::{Capabilities, Message, Priority};
@@ -13,50 +24,79 @@ use rand::Rng;
 use std::cmp::Reverse;
 use std::sync::Arc;
 
+/// The peers that get a new block, by its form.
+#[derive(Default)]
+struct Receivers {
+    proof: Vec<ConnectionId>,
+    compact: Vec<ConnectionId>,
+    whole: Vec<ConnectionId>,
+    header: Vec<ConnectionId>,
+}
+
+impl Receivers {
+    /// Applies the table at the top of this file to peers in the order of their reputation.
+    fn choose(cx: &Context, peers: &Peers, block: &Block, mut ranked: Vec<ConnectionId>) -> Self {
+        let mut receivers = Self::default();
+        if matches!(block.header.seal, Seal::Space { .. }) && block.header.miner == cx.id.account() {
+            receivers.proof = extract_capable(&mut ranked, peers, Capabilities::ACCEPTANCE);
+        }
+
+        receivers.header = ranked.split_off(ranked.len().min(cx.config.relay.fan_out));
+        let mut first = ranked;
+
+        let size = block.size() + cx.block_padding;
+        if cx.config.relay.compact_blocks && size > COMPACT_BLOCK_BYTES {
+            let capable = extract_capable(&mut first, peers, Capabilities::COMPACT_BLOCKS);
+            if is_sent_compact(cx, block) {
+                receivers.compact = capable;
+            } else {
+                receivers.header.extend(capable);
+            }
+        }
+
+        if size <= EAGER_BLOCK_BYTES {
+            receivers.whole = first;
+        } else {
+            receivers.header.extend(first);
+        }
+        receivers
+    }
+}
+
+/// The peers that are not known to have a block, the one with the best reputation first.
+fn rank_peers_without(id: &BlockId, peers: &Peers, now: Time) -> Vec<ConnectionId> {
+    let lacking = peers.ready().filter(|(_, peer)| !peer.sync.knows_block(id));
+    let mut ranked: Vec<_> = lacking.map(|(connection, peer)| (Reverse(peers.reputation(&peer.id, now)), *connection)).collect();
+    ranked.sort_unstable();
+    ranked.into_iter().map(|(_, connection)| connection).collect()
+}
+
+/// Removes and returns the peers that have a capability.
+fn extract_capable(connections: &mut Vec<ConnectionId>, peers: &Peers, capability: Capabilities) -> Vec<ConnectionId> {
+    connections.extract_if(.., |connection| peers.get(connection).is_some_and(|peer| peer.capabilities.has(capability))).collect()
+}
+
 impl Relay {
-    /// Announces a new tip. The peers with the best reputation get the block, if it is small or compact; the others get its header.
+    /// Announces a new tip.
     pub(crate) fn announce_block(&self, cx: &mut Context, peers: &mut Peers, block: &Arc<Block>, id: BlockId) {
-        let receivers = peers.ready().filter(|(_, peer)| !peer.sync.knows_block(&id));
-        let is_own_proof = matches!(block.header.seal, Seal::Space { .. }) && block.header.miner == cx.id.account();
-        let mut receivers: Vec<_> =
-            receivers.map(|(connection, peer)| (Reverse(peers.reputation(&peer.id, cx.now)), *connection)).collect();
-        receivers.sort_unstable();
-        let mut full: Vec<_> = receivers.into_iter().map(|(_, connection)| connection).collect();
-        for connection in &full {
+        let ranked = rank_peers_without(&id, peers, cx.now);
+        for connection in &ranked {
             if let Some(peer) = peers.get_mut(connection) {
                 peer.sync.note_block(id);
             }
         }
-        cx.report_relayed(Hash256(id.0), &full);
-        if is_own_proof {
-            let accepts = |connection: &mut ConnectionId| {
-                peers.get(connection).is_some_and(|peer| peer.capabilities.has(Capabilities::ACCEPTANCE))
-            };
-            let submitted: Vec<_> = full.extract_if(.., accepts).collect();
-            peers.broadcast(cx, submitted, Message::ProofSubmission { header: block.header });
+        cx.report_relayed(Hash256(id.0), &ranked);
+
+        let receivers = Receivers::choose(cx, peers, block, ranked);
+        peers.broadcast(cx, receivers.proof, Message::ProofSubmission { header: block.header });
+        if !receivers.compact.is_empty() {
+            let message = compact_block(block, cx.rng.next_u64(), false);
+            peers.broadcast(cx, receivers.compact, message);
         }
-        let mut header_only = full.split_off(full.len().min(cx.config.relay.fan_out));
-        let size = block.size() + cx.block_padding;
-        if cx.config.relay.compact_blocks && size > COMPACT_BLOCK_BYTES {
-            let supports = |connection: &mut ConnectionId| {
-                peers.get(connection).is_some_and(|peer| peer.capabilities.has(Capabilities::COMPACT_BLOCKS))
-            };
-            let mut compact: Vec<_> = full.extract_if(.., supports).collect();
-            if !is_sent_compact(cx, block) {
-                header_only.append(&mut compact);
-            }
-            if !compact.is_empty() {
-                let message = compact_block(block, cx.rng.next_u64(), false);
-                peers.broadcast(cx, compact, message);
-            }
-        }
-        if size > EAGER_BLOCK_BYTES {
-            header_only.append(&mut full);
-        }
-        peers.broadcast(cx, full, Message::NewBlock { block: block.clone() });
+        peers.broadcast(cx, receivers.whole, Message::NewBlock { block: block.clone() });
         // The header of a new block is more urgent than headers that were requested.
         let header = Message::Headers { answer: false, headers: vec![block.header] };
-        peers.broadcast_with_priority(cx, header_only, header, Priority::High);
+        peers.broadcast_with_priority(cx, receivers.header, header, Priority::High);
     }
 
     /// Tells peers that blocks which they mined are on the main chain.

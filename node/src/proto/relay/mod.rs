@@ -22,6 +22,7 @@ use crate::chain::{Mempool, TxId};
 use crate::small_map::SmallMap;
 use crate::util::RecentIds;
 use crate::wire::limits::MAX_IDS;
+use announcements::Pace;
 use inventory::Inventory;
 use std::collections::VecDeque;
 
@@ -39,10 +40,7 @@ pub(crate) struct Relay {
     loads: SmallMap<u64, ConnectionId>,
     /// Which peers have accepted which blocks of this node: their ids combined.
     accepted: RecentIds,
-    /// Whether [`Timer::Announce`](super::timers::Timer::Announce) is set.
-    announcing: bool,
-    /// When transactions can be announced without collecting them first.
-    next_announcement: Time,
+    pace: Pace,
     /// Accepted transactions that are announced late, and since when.
     late: VecDeque<(Time, TxId)>,
     /// The best transactions of the mempool, and until when they answer `GetMempool`.
@@ -59,8 +57,7 @@ impl Relay {
             rejected: Vec::new(),
             loads: SmallMap::new(),
             accepted: RecentIds::default(),
-            announcing: false,
-            next_announcement: Time(0),
+            pace: Pace::Idle { next_batch: Time(0) },
             late: VecDeque::new(),
             best: (Time(0), Vec::new()),
             missed_transactions: false,

@@ -216,7 +216,7 @@ impl Relay {
         if let Some(connection) = from.filter(|_| !accepted.is_empty()) {
             peers.reward(cx, connection, Contribution::Transactions(accepted.len()));
         }
-        self.announce(cx, peers, mempool, &accepted, from.is_none());
+        self.announce(cx, peers, mempool, &accepted, origin);
         !accepted.is_empty()
     }
 
@@ -235,7 +235,7 @@ impl Relay {
         let result = payments.submit(cx, mempool, id, transaction, origin);
         let accepted = self.report_result(cx, id, result, None).is_some();
         if accepted {
-            self.announce(cx, peers, mempool, &[id], true);
+            self.announce(cx, peers, mempool, &[id], origin);
         }
         accepted
     }
@@ -269,13 +269,14 @@ impl Relay {
 
     /// Announces transactions that came back to the mempool to the peers that are not known to have them.
     pub(crate) fn announce_returned(&mut self, cx: &mut Context, peers: &mut Peers, mempool: &Mempool, ids: &[TxId]) {
-        self.announce(cx, peers, mempool, ids, false);
+        // They were in a block, so most peers have them.
+        self.announce(cx, peers, mempool, ids, Origin::Peer);
     }
 
     /// Sends transactions to all peers again, because these may have lost or rejected them.
     pub(crate) fn announce_again(&mut self, cx: &mut Context, peers: &mut Peers, mempool: &Mempool, ids: &[TxId]) {
         ids.iter().for_each(|id| self.inventory.forget_seen(id));
-        self.announce(cx, peers, mempool, ids, true);
+        self.announce(cx, peers, mempool, ids, Origin::User);
     }
 
     /// Submits a transaction that was signed elsewhere.

@@ -1,7 +1,7 @@
 //! Adds the node's own blocks, and tells the components of each validated block, new tip and downloaded state.
 
 use super::{Miner, State};
-use crate::chain::{Block, Connected, Reorg, Verdict};
+use crate::chain::{Block, Connected, Reorg, TxId, Verdict};
 use crate::proto::limits::REPORTED_BLOCKS;
 use crate::proto::report::{report_balances, report_transfers};
 use crate::proto::{DropReason, Event};
@@ -50,46 +50,63 @@ impl State {
         }
     }
 
+    /// The main chain has changed: reports that, updates the payments, stores the blocks, tells the peers, and mines on the new tip.
     pub(super) fn on_new_tip(&mut self, connected: &[Arc<Block>], reorg: Option<&Reorg>) {
-        let cx = &mut self.cx;
-        let disconnected = reorg.map_or(&[][..], |reorg| &reorg.disconnected);
         // While it downloads a long chain, nobody follows single transfers.
-        let is_recent = !self.sync.is_behind(cx.now, REPORTED_BLOCKS);
+        let is_recent = !self.sync.is_behind(self.cx.now, REPORTED_BLOCKS);
+        self.report_new_tip(connected, reorg, is_recent);
+
+        let returned = self.payments.on_new_tip(&mut self.cx, &self.sync.ledger, &mut self.mempool, connected, reorg, is_recent);
+        self.relay.forget_rejected(&self.cx);
+
+        if let Some(keep) = self.cx.config.sync.keep_blocks {
+            self.sync.ledger.prune_history(keep);
+        }
+        self.store(connected);
+
+        self.relay_new_tip(connected, &returned);
+        self.run_miner(Miner::update);
+    }
+
+    fn report_new_tip(&mut self, connected: &[Arc<Block>], reorg: Option<&Reorg>, is_recent: bool) {
+        let cx = &mut self.cx;
+        let ledger = &self.sync.ledger;
         let reports_all = cx.config.reports_transfers && is_recent;
         for block in connected {
-            let is_own = self.miner.report_own(cx, &self.sync.ledger, block);
+            let is_own = self.miner.report_own(cx, ledger, block);
             if is_own || reports_all {
                 report_transfers(cx, block);
             }
         }
-        let tip = self.sync.ledger.tip();
+
         if let Some(&Reorg { depth, fork_height, old_tip, .. }) = reorg {
-            cx.event(Event::Reorg { depth, fork_height, old_tip, new_tip: tip.id });
+            cx.event(Event::Reorg { depth, fork_height, old_tip, new_tip: ledger.tip().id });
         }
-        self.report.on_new_tip(cx, &self.sync.ledger, connected, disconnected);
+        let disconnected = reorg.map_or(&[][..], |reorg| &reorg.disconnected);
+        self.report.on_new_tip(cx, ledger, connected, disconnected);
         if is_recent {
-            report_balances(cx, &self.sync.ledger, &self.peers);
+            report_balances(cx, ledger, &self.peers);
         }
-        let returned = self.payments.on_new_tip(cx, &self.sync.ledger, &mut self.mempool, connected, reorg, is_recent);
-        self.relay.forget_rejected(cx);
-        if let Some(keep) = cx.config.sync.keep_blocks {
-            self.sync.ledger.prune_history(keep);
+    }
+
+    /// Passes on the new tip, and the transactions that have `returned` to the mempool.
+    fn relay_new_tip(&mut self, connected: &[Arc<Block>], returned: &[TxId]) {
+        let Self { cx, peers, relay, sync, mempool, .. } = self;
+        if relay.missed_transactions && !sync.is_behind(cx.now, cx.config.sync.initial_download) {
+            relay.request_missed(cx, peers);
         }
-        self.store(connected);
-        let Self { cx, peers, .. } = self;
-        if self.relay.missed_transactions && !self.sync.is_behind(cx.now, cx.config.sync.initial_download) {
-            self.relay.request_missed(cx, peers);
-        }
+
         // Old blocks are not announced.
-        if !self.sync.is_behind(cx.now, 1)
+        let tip = sync.ledger.tip();
+        if !sync.is_behind(cx.now, 1)
             && let Some(block) = connected.last().filter(|block| block.header.height == tip.height)
         {
-            self.relay.confirm_to_miners(cx, peers, connected);
-            self.relay.announce_block(cx, peers, block, tip.id);
+            relay.confirm_to_miners(cx, peers, connected);
+            relay.announce_block(cx, peers, block, tip.id);
         }
+
         // After the block, on which they may depend.
-        self.relay.announce_returned(cx, peers, &self.mempool, &returned);
-        self.run_miner(Miner::update);
+        relay.announce_returned(cx, peers, mempool, returned);
     }
 
     /// Stores blocks, and in the same transaction what has changed about payments.

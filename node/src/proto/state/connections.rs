@@ -2,6 +2,7 @@
 
 use super::{Miner, State};
 use crate::chain::NodeId;
+use crate::proto::config::RelayMode;
 use crate::proto::context::Context;
 use crate::proto::dials::DialPurpose;
 use crate::proto::discovery::Discovery;
@@ -114,7 +115,7 @@ impl State {
         let (port, traversal) = self.traversal.offer(cx, &self.peers, &self.discovery, connection);
         let dht = if cx.config.discovery.kademlia { Capabilities::DHT.0 } else { 0 };
         let compact = if cx.config.relay.compact_blocks { Capabilities::COMPACT_BLOCKS.0 } else { 0 };
-        let mixed = if cx.config.relay.is_mixed() { Capabilities::ANNOUNCE_ONLY.0 } else { 0 };
+        let mixed = if cx.config.relay.mode() == RelayMode::Mixed { Capabilities::ANNOUNCE_ONLY.0 } else { 0 };
         let of_peer = Capabilities::PEER.0 | Capabilities::TIP_PONGS.0 | compact | mixed;
         let purpose = if purpose == Purpose::Peer { of_peer } else { Capabilities::QUERY.0 };
         let tip = self.sync.ledger.tip();
