@@ -36,7 +36,7 @@ pub(super) struct CurrentRun {
     pub wires: BTreeMap<ConnectionId, Wire>,
     /// Received messages by kind.
     pub kinds: BTreeMap<&'static str, u64>,
-    /// When a peer last connected, or sent new headers or a part of a long message.
+    /// When a peer last connected, or sent its handshake, new headers or a part of a long message.
     pub last_progress: Time,
     pub clock_skew_ms: i64,
     /// How often each peer was penalized or rewarded for each reason, and the sum in hundredths.
@@ -194,6 +194,10 @@ impl Tape {
             Input::Received { connection, message, bytes } if let Some(wire) = run.wires.get_mut(connection) => {
                 wire.receive(now, message, *bytes);
                 *run.kinds.entry(kind_name(message)).or_default() += 1;
+                // A download from a new peer begins with its handshake, which a lossy link can delay by seconds.
+                if matches!(&**message, Message::Handshake { .. } | Message::HandshakeAck { .. }) {
+                    run.last_progress = now;
+                }
 
                 self.deliveries.extend(delivered_block(input).map(|id| (id.0, wire.peer)));
                 if let Message::Transactions { transactions } = &**message {
