@@ -1,6 +1,6 @@
 //! Claims about the list of events. The oracle reads its sentences as a user does.
 
-use super::super::diary::{Contact, Side};
+use super::super::diary::{Contact, HANDOVER, Side};
 use super::{Claim, Examination, SAMPLE};
 use rumormill_node::proto::Time;
 use rumormill_scenario::state::address_name;
@@ -292,7 +292,7 @@ fn has_departed(exam: &Examination<'_>, row: &Row<'_>, departure: &Departure<'_>
         let drops = count_drops(&on_link, &period);
         let is_back = row.text.contains(" back;");
         let has_state = on_link.iter().any(|it| it.contact.at == row.event.time && it.contact.end.is_none() == is_back);
-        let is_true = if links == 1 { drops == row.times && has_state } else { drops >= row.times };
+        let is_true = if links == 1 { drops.contains(&row.times) && has_state } else { *drops.end() >= row.times };
         if is_true {
             real.insert((actor, other));
         }
@@ -301,12 +301,22 @@ fn has_departed(exam: &Examination<'_>, row: &Row<'_>, departure: &Departure<'_>
 }
 
 /// A link drops when the first of its ends notices. A ban has its own row.
-fn count_drops(on_link: &[&Sighting], period: &RangeInclusive<Time>) -> usize {
-    let is_drop = |pair: &&[&Sighting]| {
+///
+/// A failed handover is known only after [`HANDOVER`]. If the other end loses the link meanwhile, it's as true to count one drop as two.
+fn count_drops(on_link: &[&Sighting], period: &RangeInclusive<Time>) -> RangeInclusive<usize> {
+    let mut drops = Vec::new();
+    for pair in on_link.windows(2) {
         let [before, it] = [pair[0].contact, pair[1].contact];
-        before.end.is_none() && it.end.is_some_and(|end| !end.is_ban) && period.contains(&it.at)
+        if before.end.is_none() && it.end.is_some_and(|end| !end.is_ban) && period.contains(&it.at) {
+            drops.push(pair[1]);
+        }
+    }
+
+    let may_be_one = |pair: &&[&Sighting]| {
+        let is_handover = pair[0].contact.end.is_some_and(|end| end.is_duplicate);
+        is_handover && pair[0].node != pair[1].node && pair[1].contact.at.since(pair[0].contact.at) < HANDOVER
     };
-    on_link.windows(2).filter(is_drop).count()
+    drops.len() - drops.windows(2).filter(may_be_one).count()..=drops.len()
 }
 
 /// No scenario is long enough for a second row about the drops of one link, or about the crashes of one node.

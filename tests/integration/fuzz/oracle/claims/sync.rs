@@ -10,6 +10,9 @@ use rumormill_scenario::state::diagnosis::{describe_sync, unready};
 use rumormill_scenario::state::model::{NodeState, Obstacle, ProblemKind, SyncStatus};
 use std::time::Duration;
 
+/// A node reports on its download every two seconds, so the wait for more blocks can begin that much after the last one.
+const STALL_NOTICED: Duration = PATIENCE.saturating_add(Duration::from_secs(2));
+
 /// A node checks a rival branch for its work every 30 s, and then waits ten more for the peer to leave it.
 const RIVALRY: Duration = Duration::from_secs(40).saturating_add(NEWS);
 
@@ -76,9 +79,7 @@ fn last_progress(exam: &Examination<'_>, index: u32) -> Time {
 fn downloading(exam: &mut Examination<'_>, Subject { index, shown, .. }: Subject<'_>) {
     if exam.truth.has_held_for(Fact::KnowsBetterChain(index), SAMPLE) || shown.state == NodeState::Syncing {
         let idle = exam.truth.now().since(last_progress(exam, index));
-        exam.expect(Claim::Downloading, idle <= PATIENCE + 2 * SAMPLE, || {
-            format!("n{index} is downloading, after {idle:?} of nothing")
-        });
+        exam.expect(Claim::Downloading, idle <= STALL_NOTICED, || format!("n{index} is downloading, after {idle:?} of nothing"));
     }
 }
 
@@ -104,7 +105,7 @@ fn speed(exam: &mut Examination<'_>, Subject { index, shown, .. }: Subject<'_>) 
 
     let blocks = &truth.tape(index).blocks;
     let in_quarter = |start: &Time| blocks.iter().filter(|at| (*start..=*start + SAMPLE / 4).contains(at)).count();
-    let recent = truth.tape(index).blocks_since(truth.ago(PATIENCE + SAMPLE));
+    let recent = truth.tape(index).blocks_since(truth.ago(STALL_NOTICED));
     let is_true = recent > 0
         && blocks.iter().rev().any(|start| sync.blocks_per_second <= 4.0 * in_quarter(start).max(recent as usize) as f64);
     exam.expect(Claim::Speed, is_true, || {
