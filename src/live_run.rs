@@ -28,14 +28,14 @@ const VIRTUAL_CAPACITY: usize = 1 << 18;
 /// The clock of a run.
 #[derive(Clone, Default)]
 pub struct RunClock {
-    /// Microseconds since the Unix epoch; `None`: real time.
+    /// The time that a runner or a replay has set, in microseconds since the Unix epoch; `None`: the system's clock.
     virtual_time: Option<Arc<AtomicU64>>,
     /// How far the run was behind its clock at most since this was last read, in microseconds.
     lag: Arc<AtomicU64>,
 }
 
 impl RunClock {
-    /// Virtual time.
+    /// A clock that moves only with [`Self::set`]. A cluster has one on sockets too, where its runner follows real time.
     pub fn starting_at(start: Time) -> Self {
         Self { virtual_time: Some(Arc::new(AtomicU64::new(start.0))), lag: Arc::default() }
     }
@@ -93,7 +93,7 @@ struct Folded {
 pub struct LiveRun {
     run: RunInfo,
     clock: RunClock,
-    lines: Arc<EventQueue>,
+    queue: Arc<EventQueue>,
     state: Mutex<Folded>,
     subscribers: broadcast::Sender<EventLine>,
     /// Set if there is a dashboard.
@@ -104,12 +104,12 @@ pub struct LiveRun {
 impl LiveRun {
     /// Starts the thread that follows the run until [`LiveRun::close`].
     pub fn start(run: RunInfo, clock: RunClock, has_subscribers: bool) -> std::io::Result<Arc<Self>> {
-        let lines = clock.queue();
-        let fold = EventFold::new(&run, Arc::clone(&lines));
+        let queue = clock.queue();
+        let fold = EventFold::new(&run, Arc::clone(&queue));
         let state = Folded { fold: if has_subscribers { fold.keeping_current() } else { fold }, snapshot: None };
         let live = Arc::new(Self {
             run,
-            lines,
+            queue,
             clock,
             state: Mutex::new(state),
             subscribers: broadcast::Sender::new(SUBSCRIBER_EVENTS),
@@ -124,12 +124,12 @@ impl LiveRun {
 
     /// A sink for the nodes' events.
     pub fn sink(&self) -> EventSink {
-        self.lines.sink()
+        self.queue.sink()
     }
 
     /// Adds a change that no event reports.
     pub fn control(&self, at: Time, control: RunEvent) {
-        self.lines.control(at, control);
+        self.queue.control(at, control);
     }
 
     /// Adds a warning to the log lines.
@@ -140,7 +140,7 @@ impl LiveRun {
 
     /// Blocks while more than a quarter of the queue is filled, so that virtual time does not get ahead.
     pub fn wait_for_room(&self, cancelled: &AtomicBool) {
-        self.lines.wait_for_room(4, cancelled);
+        self.queue.wait_for_room(4, cancelled);
     }
 
     /// Begins to make snapshots for a dashboard, with the title of `run`. The first one already shows the start.
@@ -160,13 +160,13 @@ impl LiveRun {
         let is_virtual = self.clock.virtual_time.is_some();
         loop {
             // Read before the queue is drained, so that nothing from before the end is missed.
-            let last = self.lines.is_closed();
+            let last = self.queue.is_closed();
             let slot = self.drawn.get();
-            let has_lines = self.lines.wait(if slot.is_some() { SNAPSHOT_INTERVAL } else { Duration::MAX });
-            if has_lines && self.subscribers.receiver_count() == 0 && !last {
+            let has_events = self.queue.wait(if slot.is_some() { SNAPSHOT_INTERVAL } else { Duration::MAX });
+            if has_events && self.subscribers.receiver_count() == 0 && !last {
                 let batch = if is_virtual { VIRTUAL_BATCH } else { SNAPSHOT_INTERVAL };
                 let started = Instant::now();
-                self.lines.wait_for_batch(batch);
+                self.queue.wait_for_batch(batch);
                 // A run in real time has no clock to measure against. A late wake-up of this thread shows the same load.
                 lag = lag.max(if is_virtual { self.clock.take_lag() } else { started.elapsed().saturating_sub(batch) });
             }
@@ -259,7 +259,7 @@ impl LiveRun {
 
     /// Processes the last events. Returns the last state that the dashboard has shown, if there is one.
     pub fn close(&self) -> Option<Arc<Snapshot>> {
-        self.lines.close();
+        self.queue.close();
         if let Some(thread) = lock(&self.thread).take() {
             // It fails only after a panic.
             let _ = thread.join();

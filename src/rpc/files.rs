@@ -256,9 +256,10 @@ impl Drop for RpcDirectory {
     }
 }
 
-/// A server of this user.
+/// An RPC server, usually one of this user's.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Endpoint {
+    /// Where the server listens.
     pub address: String,
     /// The address of its node, unless it belongs to a cluster.
     pub node: Option<String>,

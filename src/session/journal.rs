@@ -22,13 +22,13 @@ const BEAT: Duration = Duration::from_secs(1);
 const LATE_BEAT: Duration = Duration::from_secs(5);
 
 /// Ends cleanly when it is dropped.
-pub(super) struct Keeper {
+pub(super) struct JournalWriter {
     /// Receives the error with which the run has ended, if any.
     end: mpsc::Sender<Option<String>>,
     thread: Option<JoinHandle<()>>,
 }
 
-impl Keeper {
+impl JournalWriter {
     /// Reports the earlier runs in a data directory, and follows this one. `report` adds a control to the run.
     pub(super) fn start(
         run: Arc<LiveRun>,
@@ -78,7 +78,7 @@ impl Keeper {
     }
 }
 
-impl Drop for Keeper {
+impl Drop for JournalWriter {
     fn drop(&mut self) {
         // These fail if the thread has got its answer already, or has panicked.
         let _ = self.end.send(None);

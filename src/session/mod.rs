@@ -3,15 +3,15 @@
 //! A single node, a cluster, `watch` and a replay share this. Each follower has its own bounded queue and thread, so none of them
 //! delays a node; a simulation waits for them instead. A signal, a key, a closed pipe or a panic triggers the one shutdown.
 //!
-//! A `node` and a `cluster` run in the same five steps, and each of the steps has a part that they share:
+//! A `node` and a `cluster` run in the same steps, and share a part of most:
 //!
 //! | Step | Shared part |
 //! |---|---|
-//! | Plan: decide everything that the settings allow, without I/O | `SessionPlan` |
+//! | Plan: decide all that the settings determine, without I/O | `SessionPlan` |
 //! | Open what takes the events of the nodes | `Session::open` |
-//! | Start the nodes, the RPC server and the display | `Session::show` |
-//! | Serve commands until the shutdown | `Outputs::control` |
-//! | Stop the nodes first, so that their last events arrive | `Session::close` |
+//! | Start the RPC server and the display. A single node starts before them, and a cluster's after | `Session::show` |
+//! | Serve the commands of both until the shutdown | |
+//! | Stop the nodes before their outputs, so that the last events arrive | `Session::close` |
 
 pub(crate) mod cluster;
 pub(crate) mod cluster_directory;
@@ -57,7 +57,7 @@ const LINES_QUEUE_DIVISOR: usize = 64;
 /// Where everything that happens in a run goes.
 pub(crate) struct Outputs {
     pub clock: RunClock,
-    /// For the dashboard and the RPC server; `None` if there is neither.
+    /// For the dashboard and the other readers of the state; `None` if there are none.
     pub state: Option<Arc<LiveRun>>,
     /// For printed lines.
     lines: Option<Arc<EventQueue>>,
@@ -77,7 +77,7 @@ impl Outputs {
         state.into_iter().chain(lines).chain(lock(&self.recorder).as_ref().map(Recorder::sink)).collect()
     }
 
-    /// Reports a change that no event reports.
+    /// Publishes a change of the run that no node's event reports.
     pub(crate) fn control(&self, control: RunEvent) {
         self.control_at(self.clock.now(), control);
     }
@@ -132,7 +132,7 @@ impl Session {
 
         let mut state = None;
         if plan.has_state() {
-            state = Some(LiveRun::start(info.clone(), clock.clone(), plan.has_subscribers).map_err(CliError::thread)?);
+            state = Some(LiveRun::start(info.clone(), clock.clone(), plan.has_state_readers).map_err(CliError::thread)?);
         }
 
         let lines = plan.format.is_some().then(|| clock.queue());
@@ -145,7 +145,7 @@ impl Session {
     pub(crate) fn show(
         &mut self,
         plan: &SessionPlan<'_>,
-        controls: Abilities,
+        abilities: Abilities,
         on_command: impl Fn(UserCommand) + Send + 'static,
         shutdown: Shutdown,
     ) -> Result<(), CliError> {
@@ -166,7 +166,7 @@ impl Session {
         } else if let Some(state) = &self.outputs.state {
             let mut options = plan.display.dashboard_options()?;
             options.autoplay = plan.is_unattended;
-            let slot = state.draw(&self.info, controls, plan.display.log_level());
+            let slot = state.draw(&self.info, abilities, plan.display.log_level());
             start_dashboard(options, slot, shutdown, guard, on_command).map_err(CliError::thread)?;
         }
         Ok(())

@@ -12,8 +12,8 @@ pub(crate) struct SessionPlan<'a> {
     /// The format of the printed lines; `None`: there is a dashboard.
     pub format: Option<Format>,
     pub record: Option<&'a Path>,
-    /// Something besides the dashboard reads the state of the run, such as an RPC server.
-    pub has_subscribers: bool,
+    /// Something besides the dashboard reads the state of the run, such as an RPC server or a node's journal.
+    pub has_state_readers: bool,
     /// The run goes on if its lines cannot be written, as on a full disk.
     pub survives_lost_lines: bool,
     /// The run has to end without anybody pressing a key, so its dashboard goes on from pauses by itself.
@@ -21,13 +21,13 @@ pub(crate) struct SessionPlan<'a> {
 }
 
 impl<'a> SessionPlan<'a> {
-    /// Looks at the terminal, to choose between a dashboard and printed lines.
+    /// Looks at the terminal, to choose between a dashboard and printed lines. The flags are off until a run's own plan sets them.
     pub(crate) fn new(display: &'a DisplayArguments, record: Option<&'a Path>) -> Self {
         Self {
             display,
             format: display.format(),
             record,
-            has_subscribers: false,
+            has_state_readers: false,
             survives_lost_lines: false,
             is_unattended: false,
         }
@@ -39,7 +39,7 @@ impl<'a> SessionPlan<'a> {
 
     /// Whether events are folded into a state while the run goes on.
     pub(super) const fn has_state(&self) -> bool {
-        self.has_dashboard() || self.has_subscribers
+        self.has_dashboard() || self.has_state_readers
     }
 
     /// Whether anybody can look at the state, now or in a replay.

@@ -95,9 +95,11 @@ pub(crate) fn start_for_cluster(
     Ok(started.ok())
 }
 
-/// Where the node can listen for peers. The RPC server of another node does not prevent its start: one of this user leaves the port if
-/// it is there only by default. Otherwise the node listens on any free port, for the returned reason.
-pub(crate) async fn free_address(wanted: SocketAddr) -> (SocketAddr, Option<String>) {
+/// Returns the address on which the node should listen for peers, and why if that isn't the wanted one.
+///
+/// Another node's RPC server doesn't keep it from starting. If that is one of the user's, and has the port only by default, it's asked
+/// to move. Otherwise the node takes any free port. A port that any other program has is returned as it is, and the start fails.
+pub(crate) async fn claim_peer_port(wanted: SocketAddr) -> (SocketAddr, Option<String>) {
     let port = wanted.port();
     let is_in_use = || bind_tcp(wanted).is_err_and(|error| error.kind() == ErrorKind::AddrInUse);
     if port == 0 || !is_in_use() {

@@ -75,7 +75,7 @@ fn run_seed(
     let mut backend = backend_for_seed(&settings, &plan.preset)?;
 
     let listener = Arc::new(SeedProgress { all: Arc::clone(progress), own: AtomicU64::new(0) });
-    let run = runs::finish(backend.as_mut(), &plan.preset, &plan.scenario, plan.runner, listener.clone(), &shutdown.flag);
+    let run = runs::finish(backend.as_mut(), &plan.preset, &plan.scenario, plan.run_settings, listener.clone(), &shutdown.flag);
     listener.set(100);
     cluster.protocols.check()?;
     Ok(run.unless_killed(&protocols))

@@ -45,7 +45,7 @@ pub(crate) async fn run(watch: &Watch<'_>, port: u16, shutdown: Shutdown) -> Res
         ..RunInfo::default()
     };
     // A class follows its own state, even without a dashboard.
-    let plan = SessionPlan { has_subscribers: true, ..SessionPlan::new(watch.display, watch.record) };
+    let plan = SessionPlan { has_state_readers: true, ..SessionPlan::new(watch.display, watch.record) };
     let mut session = Session::open(&plan, info, RunClock::default(), |_| {})?;
     let mut teacher = Teacher::start(watch, port, &mut session).await?;
 

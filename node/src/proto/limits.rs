@@ -390,7 +390,7 @@ pub(super) const RIVAL_WEIGHING: Duration = Duration::from_secs(30);
 pub(super) const RIVAL_GRACE: Duration = Duration::from_secs(10);
 /// Least time between two reports of the same phase.
 pub const SYNC_REPORT: Duration = Duration::from_millis(250);
-/// Blocks of the stored chain that a node reports when it starts.
+/// The latest blocks, which a node reports: those of its stored chain when it starts, and the transfers in them during a download.
 pub const REPORTED_BLOCKS: u64 = 100;
 /// Transfers of a block that a node reports: about half a megabyte.
 pub const REPORTED_TRANSFERS: usize = 5_000;

@@ -1,7 +1,7 @@
 //! What a run does, independent of the preset file: input of the fault scheduler, the expectation checker and the backends.
 
 use super::expectation::Expectation;
-use super::link_table::LinkTable;
+use super::link_rules::LinkRules;
 use super::{AttackKind, Moment, Preset, RandomFault, Seal, TimelineEntry, TrafficRate, Trigger};
 use crate::limits::{AGREEMENT_GRACE, MAX_MESHED, SETTLING_BLOCKS};
 use rumormill_node::link::LinkConditions;
@@ -102,7 +102,7 @@ impl Plan {
     pub fn new(preset: &Preset) -> Self {
         let count = preset.nodes.count;
         let edges = preset.edges().into_iter().flat_map(|(a, b)| [(a, b), (b, a)]);
-        let table = LinkTable::new(preset);
+        let table = LinkRules::new(preset);
         let conditions = |(from, to): (u32, u32)| ((from, to), table.conditions(from, to));
         let mut links: BTreeMap<_, _> = edges.map(conditions).collect();
         let mut others = BTreeMap::new();

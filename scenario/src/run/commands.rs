@@ -68,7 +68,7 @@ impl ScenarioRunner<'_> {
             Request::Run(command, reply) => (command, reply),
             Request::Note(node, command) => return self.note_command(node, &command),
             Request::Omit(what) => {
-                self.journal.omitted.insert(what);
+                self.user_changes.omitted.insert(what);
                 return;
             }
         };
@@ -112,7 +112,7 @@ impl ScenarioRunner<'_> {
             store.replace(Box::new(restored));
         }
         self.inject(Fault::Restart(Selection::All), None)?;
-        self.journal.omitted.insert("the return to a snapshot");
+        self.user_changes.omitted.insert("the return to a snapshot");
         Ok(format!("restarted all nodes with snapshot {number}"))
     }
 

@@ -11,7 +11,6 @@ mod conversations;
 mod exhibits;
 mod failures;
 mod faults;
-mod journal;
 mod lesson;
 mod listener;
 mod live_simulation;
@@ -26,6 +25,7 @@ mod saved_network;
 mod settings;
 mod shrink;
 mod story;
+mod user_changes;
 mod verdict;
 
 pub use backend::{Action, Backend, NodeAction, SimulationBackend, clock_lead, system_time};

@@ -4,7 +4,7 @@ use super::adversary::double_spend::{self, Series};
 use super::adversary::{self, ColluderIds};
 use crate::limits::DETAILED_NODES;
 use crate::limits::{AGREEMENT_GRACE, ALLOCATION, MAX_PAYMENT, SETTLING_BLOCKS};
-use crate::preset::link_table::LinkTable;
+use crate::preset::link_rules::LinkRules;
 use crate::preset::{AttackKind, NetworkProfile, Preset, Seal};
 use crate::topology::components;
 use rumormill_node::chain::limits::MAX_MEMORY_PLOT;
@@ -290,7 +290,7 @@ impl NodeFactory {
 
     /// The lowest latency of the topology's links.
     pub fn lowest_latency(&self) -> Duration {
-        let table = LinkTable::new(&self.preset);
+        let table = LinkRules::new(&self.preset);
         let links = (0..).zip(&self.neighbors).flat_map(|(from, others)| others.iter().map(move |to| (from, *to)));
         links.map(|(from, to)| table.conditions(from, to).latency).min().unwrap_or_default()
     }

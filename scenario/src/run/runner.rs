@@ -8,13 +8,13 @@ use super::commands::CommandRequest;
 use super::conversations::Conversations;
 use super::failures::Failures;
 use super::faults::FaultScheduler;
-use super::journal::Journal;
 use super::listener::RunListener;
 use super::pace::Pace;
 use super::presenting::Presentation;
 use super::saved_network::Keeper;
 use super::settings::{Readers, RunSettings};
 use super::story::{RunView, Story};
+use super::user_changes::UserChanges;
 use crate::measure::{ExpectationChecker, Outcome, resident_memory};
 use crate::preset::{EngineKind, Plan, TimelineEntry, What};
 use crate::state::{RunEvent, tee};
@@ -89,7 +89,7 @@ pub struct ScenarioRunner<'a> {
     events: Receiver<NodeEvent>,
     pub(super) listener: Arc<dyn RunListener>,
     pub(super) save: SavePreset,
-    pub(super) journal: Journal,
+    pub(super) user_changes: UserChanges,
     /// `None` unless a later run continues this one.
     pub(super) keeper: Option<Keeper>,
     /// The chains of all nodes at the moments that the user saved.
@@ -185,7 +185,7 @@ impl<'a> ScenarioRunner<'a> {
             events,
             listener,
             save,
-            journal: Journal::new(plan),
+            user_changes: UserChanges::new(plan),
             keeper: None,
             snapshots: Vec::new(),
             outcome: None,
@@ -318,9 +318,9 @@ impl<'a> ScenarioRunner<'a> {
             until = self.goal.or_else(|| self.pace.target(now, start)).map_or(next, |target| target.clamp(start, next));
         }
         let known_failures = self.stops_at_failures().then(|| self.checker.failure_count());
-        let Self { backend, events, checker, faults, story, journal, has_new_links, .. } = self;
+        let Self { backend, events, checker, faults, story, user_changes, has_new_links, .. } = self;
         let is_reached = backend.run_until(until, &mut || {
-            *has_new_links |= process_events(events, checker, faults, story, journal);
+            *has_new_links |= process_events(events, checker, faults, story, user_changes);
             now.elapsed() < SIMULATION_SLICE && known_failures.is_none_or(|known| known == checker.failure_count())
         });
         self.process_events();
@@ -538,7 +538,7 @@ impl<'a> ScenarioRunner<'a> {
 
     fn process_events(&mut self) {
         self.has_new_links |=
-            process_events(&self.events, &mut self.checker, &mut self.faults, &mut self.story, &mut self.journal);
+            process_events(&self.events, &mut self.checker, &mut self.faults, &mut self.story, &mut self.user_changes);
     }
 
     fn update_observers(&mut self) {
@@ -593,13 +593,13 @@ fn process_events(
     checker: &mut ExpectationChecker,
     faults: &mut FaultScheduler,
     story: &mut Story,
-    journal: &mut Journal,
+    user_changes: &mut UserChanges,
 ) -> bool {
     let mut has_new_links = false;
     while let Ok(event) = events.try_recv() {
         checker.on_event(&event);
         story.on_event(&event, view(checker, faults, event.at.since(checker.facts().start)));
-        journal.on_event(&event, |account| checker.facts().index(&NodeId(account.0)) == Some(event.node));
+        user_changes.on_event(&event, |account| checker.facts().index(&NodeId(account.0)) == Some(event.node));
         if let Event::NewPeer { peer, .. } = &event.event
             && let Some(peer) = checker.facts().index(peer)
         {

@@ -75,7 +75,7 @@ impl ScenarioRunner<'_> {
             let has_new_rate =
                 |(index, node): (u32, &SavedNode)| node.hash_rate.is_some_and(|rate| rate > 0 || index < self.count);
             if (0..).zip(&earlier.nodes).any(has_new_rate) {
-                self.journal.omitted.insert("the hash power from earlier runs");
+                self.user_changes.omitted.insert("the hash power from earlier runs");
             }
         }
         self.keeper = Some(Keeper { stored: earlier, store: Box::new(store), has_failed: false });

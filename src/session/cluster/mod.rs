@@ -3,6 +3,7 @@
 mod backend;
 mod child;
 mod listener;
+mod open;
 mod plan;
 mod running;
 mod site;
@@ -12,8 +13,8 @@ pub(crate) use child::run_child;
 pub(crate) use plan::ClusterPlan;
 pub(crate) use verdict::{INTERRUPTED, exit_code};
 
+use super::SessionPlan;
 use super::rpc::ClusterServer;
-use super::{SessionPlan, signals};
 use crate::error::CliError;
 use crate::output::report::ReportArguments;
 use crate::program::Protocols;
@@ -53,33 +54,14 @@ pub(crate) fn run(settings: &ClusterSettings<'_>, preset: &Preset, shutdown: &Sh
         Some(_) => ClusterPlan::later_run(settings, preset),
     };
 
-    let backend = open_backend(settings, preset, &site, shutdown)?;
+    let opened = open::open(settings, &plan, preset, &site, shutdown)?;
 
-    let mut cluster = RunningCluster::start(settings, &plan, preset, &site, backend, shutdown)?;
+    let mut cluster = RunningCluster::start(settings, &plan, &site, opened, shutdown)?;
 
     let result = cluster.serve(&plan, &site, shutdown);
 
     let last_snapshot = cluster.stop();
     verdict::report(settings, &plan, &result, last_snapshot.as_deref(), shutdown)
-}
-
-/// Creates the backend, and begins to handle signals as late as possible. Until then a signal ends the process at once, which is
-/// what the user wants while the first blocks of a long chain are mined.
-fn open_backend(
-    settings: &ClusterSettings<'_>,
-    preset: &Preset,
-    site: &Site,
-    shutdown: &Shutdown,
-) -> Result<Box<dyn Backend>, CliError> {
-    if settings.processes {
-        // This backend may create a temporary directory, which has to be removed again.
-        signals::listen(shutdown.clone())?;
-        return backend::create(settings, preset, site);
-    }
-
-    let backend = backend::create(settings, preset, site)?;
-    signals::listen(shutdown.clone())?;
-    Ok(backend)
 }
 
 /// The backend for one of several seeds, which has neither a data directory nor ports of its own.

@@ -15,14 +15,14 @@ pub(crate) struct ClusterPlan<'a> {
     /// What happens during the run, and what is expected of it.
     pub scenario: Plan,
     /// How fast it runs, and when it ends.
-    pub runner: RunSettings,
+    pub run_settings: RunSettings,
     pub session: SessionPlan<'a>,
 }
 
 impl<'a> ClusterPlan<'a> {
     pub(super) fn first_run(settings: &ClusterSettings<'a>, preset: &Preset) -> Self {
         let session = SessionPlan {
-            has_subscribers: settings.rpc.is_some(),
+            has_state_readers: settings.rpc.is_some(),
             is_unattended: settings.duration.is_some(),
             ..settings.session
         };
@@ -33,12 +33,12 @@ impl<'a> ClusterPlan<'a> {
         };
 
         let scenario = scenario(settings, preset);
-        let runner = if session.has_dashboard() {
+        let run_settings = if session.has_dashboard() {
             on_dashboard(settings, preset, &scenario)
         } else {
             headless(settings, preset, &scenario)
         };
-        Self { preset: preset.clone(), scenario, runner: RunSettings { readers, ..runner }, session }
+        Self { preset: preset.clone(), scenario, run_settings: RunSettings { readers, ..run_settings }, session }
     }
 
     /// A run that resumes from a data directory. The timeline and the expectations are over.
@@ -53,8 +53,8 @@ impl<'a> ClusterPlan<'a> {
     pub(crate) fn for_seed(settings: &ClusterSettings<'a>, preset: Preset) -> Self {
         let readers = Readers { charts: settings.reports.has_report(), ..Readers::default() };
         let scenario = scenario(settings, &preset);
-        let runner = RunSettings { readers, ..headless(settings, &preset, &scenario) };
-        Self { preset, scenario, runner, session: settings.session }
+        let run_settings = RunSettings { readers, ..headless(settings, &preset, &scenario) };
+        Self { preset, scenario, run_settings, session: settings.session }
     }
 
     pub(super) fn is_simulation(&self) -> bool {
@@ -62,7 +62,7 @@ impl<'a> ClusterPlan<'a> {
     }
 
     pub(super) fn run_info(&self, start: Time) -> RunInfo {
-        let speed = if self.is_simulation() { self.runner.speed } else { Speed::REAL };
+        let speed = if self.is_simulation() { self.run_settings.speed } else { Speed::REAL };
         RunInfo::new(&self.preset, self.scenario.count, start, speed)
     }
 }
@@ -157,23 +157,23 @@ mod tests {
     fn dashboard_waits_for_its_user_unless_there_is_a_duration() {
         with_settings(None, |settings| {
             let plan = ClusterPlan::first_run(&settings, &demo());
-            assert_eq!(plan.runner.speed, demo().dashboard_speed());
-            assert!(!plan.runner.end_after_verdict && !plan.session.is_unattended);
+            assert_eq!(plan.run_settings.speed, demo().dashboard_speed());
+            assert!(!plan.run_settings.end_after_verdict && !plan.session.is_unattended);
 
             let duration = Some(Duration::from_secs(5));
             let plan = ClusterPlan::first_run(&ClusterSettings { duration, ..settings }, &demo());
-            assert_eq!(plan.runner.duration, duration);
-            assert!(plan.runner.end_after_verdict && plan.session.is_unattended);
+            assert_eq!(plan.run_settings.duration, duration);
+            assert!(plan.run_settings.end_after_verdict && plan.session.is_unattended);
         });
     }
 
     #[test]
     fn seed_runs_at_full_speed_even_on_a_terminal() {
         with_settings(None, |settings| {
-            let runner = ClusterPlan::for_seed(&settings, demo()).runner;
-            assert_eq!(runner.speed, Speed::FULL);
-            assert_eq!(runner.readers, Readers::default());
-            assert!(runner.end_after_verdict && !runner.pauses);
+            let run_settings = ClusterPlan::for_seed(&settings, demo()).run_settings;
+            assert_eq!(run_settings.speed, Speed::FULL);
+            assert_eq!(run_settings.readers, Readers::default());
+            assert!(run_settings.end_after_verdict && !run_settings.pauses);
         });
     }
 
@@ -182,10 +182,10 @@ mod tests {
         let preset = Preset { engine: EngineKind::Sockets, ..demo() };
         with_settings(Some(Format::Plain), |settings| {
             let first = ClusterPlan::first_run(&settings, &preset);
-            assert!(first.runner.duration.is_some() && !first.scenario.expectations.is_empty());
+            assert!(first.run_settings.duration.is_some() && !first.scenario.expectations.is_empty());
 
             let later = ClusterPlan::later_run(&settings, &preset);
-            assert_eq!(later.runner.duration, None);
+            assert_eq!(later.run_settings.duration, None);
             assert!(later.scenario.expectations.is_empty() && later.scenario.first_miner.is_none());
         });
     }

@@ -2,28 +2,26 @@
 
 use super::ClusterSettings;
 use super::listener::ClusterListener;
+use super::open::OpenCluster;
 use super::plan::ClusterPlan;
 use super::site::Site;
 use super::verdict::RunResult;
 use crate::error::CliError;
-use crate::output::write_stderr;
 use crate::rpc::{self, RpcServer};
+use crate::session::Session;
 use crate::session::invitation::Invitation;
 use crate::session::rpc::start_for_cluster;
-use crate::session::{RunClock, Session};
 use crate::shutdown::{Reason, Shutdown};
 use rumormill_scenario::preset::TimelineEntry;
 use rumormill_scenario::run::SavePreset;
 use rumormill_scenario::state::model::{Snapshot, UserCommand};
-use rumormill_scenario::{Backend, CommandRequest, Preset, ScenarioRunner, Speed, save_preset, supported_controls};
-use std::io::IsTerminal;
+use rumormill_scenario::{Backend, CommandRequest, ScenarioRunner, Speed, save_preset, supported_controls};
 use std::sync::Arc;
 use std::sync::mpsc::{Receiver, Sender, channel};
 
 pub(super) struct RunningCluster {
     backend: Box<dyn Backend>,
     session: Session,
-    /// `None` for a simulation, which no other node can join.
     invitation: Option<Invitation>,
     rpc: Option<RpcServer>,
     /// From the dashboard and the RPC server.
@@ -31,25 +29,21 @@ pub(super) struct RunningCluster {
 }
 
 impl RunningCluster {
-    /// Opens the session, and starts the RPC server and the display. `preset` is the one from which the backend was created.
+    /// Starts the RPC server and the display. The nodes follow in [`Self::serve`], because the scenario says when each one starts.
     pub(super) fn start(
         settings: &ClusterSettings<'_>,
         plan: &ClusterPlan<'_>,
-        preset: &Preset,
         site: &Site,
-        backend: Box<dyn Backend>,
+        OpenCluster { backend, mut session, invitation }: OpenCluster,
         shutdown: &Shutdown,
     ) -> Result<Self, CliError> {
-        let invitation = backend.start_ms().and_then(|start_ms| Invitation::new(preset, start_ms, site.path()));
-        let mut session = open_session(plan, backend.as_ref(), invitation.as_ref())?;
-
         let (sender, commands) = channel();
         let rpc = start_rpc(settings, site, backend.as_ref(), &session, sender.clone())?;
 
-        let controls = supported_controls(plan.preset.engine, settings.readonly);
+        let abilities = supported_controls(plan.preset.engine, settings.readonly);
         // The run may have ended already.
         let on_command = move |command: UserCommand| drop(sender.send(command.into()));
-        session.show(&plan.session, controls, on_command, shutdown.clone())?;
+        session.show(&plan.session, abilities, on_command, shutdown.clone())?;
 
         Ok(Self { backend, session, invitation, rpc, commands })
     }
@@ -61,7 +55,8 @@ impl RunningCluster {
         let listener = Arc::new(ClusterListener::new(plan, Arc::clone(&self.session.outputs), shutdown));
         let save = saver(plan, &self.session);
 
-        let mut runner = ScenarioRunner::new(self.backend.as_mut(), &plan.scenario, plan.runner.clone(), sinks, listener, save);
+        let mut runner =
+            ScenarioRunner::new(self.backend.as_mut(), &plan.scenario, plan.run_settings.clone(), sinks, listener, save);
         if let Some(directory) = site.directory.clone() {
             runner.keep_network(site.earlier_network(), move |network| {
                 directory.update(|description| description.network = Some(network.clone()))
@@ -77,6 +72,7 @@ impl RunningCluster {
 
     /// Returns the last state that the dashboard has shown.
     pub(super) fn stop(mut self) -> Option<Arc<Snapshot>> {
+        // The runner has ended, so the server has nobody left to pass its calls to.
         if let Some(server) = self.rpc {
             server.stop();
         }
@@ -85,22 +81,6 @@ impl RunningCluster {
         let end = self.session.info.start + self.backend.elapsed();
         self.session.close(end)
     }
-}
-
-/// Also tells the user how another node can join.
-fn open_session(plan: &ClusterPlan<'_>, backend: &dyn Backend, invitation: Option<&Invitation>) -> Result<Session, CliError> {
-    let start = backend.start_time();
-    let mut info = plan.run_info(start);
-
-    if let Some(text) = invitation.map(Invitation::text) {
-        if plan.session.has_dashboard() {
-            info.about = format!("{}\n{text}", info.about);
-        } else if std::io::stderr().is_terminal() {
-            write_stderr(format_args!("{text}"));
-        }
-    }
-
-    Session::open(&plan.session, info, RunClock::starting_at(start), |_| {})
 }
 
 fn start_rpc(

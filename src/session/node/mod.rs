@@ -3,10 +3,10 @@
 mod failures;
 mod open;
 mod plan;
+mod sample_payments;
 mod serve;
 mod start;
 mod stop;
-mod traffic;
 
 use super::display::DisplayArguments;
 use super::situation::SituationArguments;
@@ -15,7 +15,7 @@ use crate::config::{Configuration, Settings};
 use crate::error::CliError;
 use crate::shutdown::{Reason, Shutdown};
 use open::Home;
-use plan::{NodeKind, NodePlan, Storage};
+use plan::{Location, NodeKind, StartPlan};
 use rumormill_node::chain::NodeId;
 use rumormill_node::net::StopError;
 use rumormill_node::proto::ProtocolFactories;
@@ -30,7 +30,7 @@ pub(crate) struct RunArguments {
     record: Option<PathBuf>,
     /// Send peers this many small payments a second, as long as the node has more than 10 coins. Press T on the dashboard to
     /// start or stop them
-    #[arg(long, value_name = "RATE", value_parser = traffic::parse_rate, allow_negative_numbers = true)]
+    #[arg(long, value_name = "RATE", value_parser = sample_payments::parse_rate, allow_negative_numbers = true)]
     traffic: Option<f64>,
     /// Join a cluster that runs on sockets, and keep everything in memory. Give its data directory or process id, as shown on its
     /// dashboard
@@ -74,7 +74,7 @@ async fn run_steps(
         None => NodeKind::Standalone,
     };
     let session = SessionPlan::new(&arguments.display, arguments.record.as_deref());
-    let plan = NodePlan::new(configuration, kind, session);
+    let plan = StartPlan::new(configuration, kind, session);
 
     let (home, mut session) = open::open(&plan)?;
 
@@ -115,7 +115,7 @@ pub(crate) fn stored_id(settings: &Settings) -> Result<NodeId, CliError> {
     if settings.ephemeral {
         return Err(CliError::Usage("--print-id: an ephemeral node has another id at each start. Omit --ephemeral".to_owned()));
     }
-    Ok(Home::open(&Storage::of(settings))?.keys.node_id())
+    Ok(Home::open(&Location::of(settings))?.keys.node_id())
 }
 
 #[cfg(test)]

@@ -1,11 +1,11 @@
 //! Opens what a node needs before it starts: its data directory and key, and all that takes its events.
 
 use super::failures::{LOG, PartFailures};
-use super::plan::{NodePlan, Storage};
+use super::plan::{Location, StartPlan};
 use crate::config::data_directories;
 use crate::error::CliError;
 use crate::output::write_stderr;
-use crate::session::journal::{self, Keeper};
+use crate::session::journal::{self, JournalWriter};
 use crate::session::log::{self, EventLog, LogGuard};
 use crate::session::{RunClock, Session, invitation};
 use rumormill_node::chain::{KeyPair, NodeId};
@@ -32,10 +32,10 @@ pub(super) struct NodeSession {
     pub log: Option<LogGuard>,
     pub failures: PartFailures,
     /// `None` if nobody can ask what has happened, now or later.
-    journal: Option<Keeper>,
+    journal: Option<JournalWriter>,
 }
 
-pub(super) fn open(plan: &NodePlan<'_>) -> Result<(Home, NodeSession), CliError> {
+pub(super) fn open(plan: &StartPlan<'_>) -> Result<(Home, NodeSession), CliError> {
     let mut failures = PartFailures::default();
     for failure in &plan.failures {
         failures.add(failure.part, failure.error.clone());
@@ -44,7 +44,7 @@ pub(super) fn open(plan: &NodePlan<'_>) -> Result<(Home, NodeSession), CliError>
         failures.add(diagnosis::OPEN_FILES, error);
     }
 
-    let home = Home::open(&plan.storage)?;
+    let home = Home::open(&plan.location)?;
 
     // They are read before this run adds to the log.
     let last_lines = home.path().map(log::last_lines).unwrap_or_default();
@@ -60,8 +60,8 @@ pub(super) fn open(plan: &NodePlan<'_>) -> Result<(Home, NodeSession), CliError>
     let mut journal = None;
     if let Some(run) = &shared.outputs.state {
         let outputs = Arc::clone(&shared.outputs);
-        let keeper = Keeper::start(Arc::clone(run), home.path(), move |control| outputs.control(control));
-        journal = Some(keeper.map_err(CliError::thread)?);
+        let writer = JournalWriter::start(Arc::clone(run), home.path(), move |control| outputs.control(control));
+        journal = Some(writer.map_err(CliError::thread)?);
         journal::show_last_lines(run, last_lines);
     }
 
@@ -83,7 +83,7 @@ fn raise_file_limit(config: &Config) -> Result<(), String> {
 }
 
 /// Tells the session what is known before the node's first event.
-fn introduce(plan: &NodePlan<'_>, session: &Session) {
+fn introduce(plan: &StartPlan<'_>, session: &Session) {
     if !plan.network.members.is_empty() {
         session.outputs.control(RunEvent::PeerNames { names: plan.network.members.clone() });
     }
@@ -96,11 +96,11 @@ fn introduce(plan: &NodePlan<'_>, session: &Session) {
 
 impl Home {
     /// Creates the directory and the key if they are missing.
-    pub(super) fn open(storage: &Storage) -> Result<Self, StoreError> {
-        let directory = match storage {
-            Storage::Memory => return Ok(Self { directory: None, keys: identity::generate()? }),
-            Storage::Directory(path) => DataDirectory::open(path)?,
-            Storage::Default { network, port } => DataDirectory::open_first(&data_directories(network.as_ref(), *port)?)?,
+    pub(super) fn open(location: &Location) -> Result<Self, StoreError> {
+        let directory = match location {
+            Location::Memory => return Ok(Self { directory: None, keys: identity::generate()? }),
+            Location::Directory(path) => DataDirectory::open(path)?,
+            Location::Default { network, port } => DataDirectory::open_first(&data_directories(network.as_ref(), *port)?)?,
         };
         let keys = identity::load_or_create(&directory.key_file())?;
         Ok(Self { directory: Some(directory), keys })
@@ -113,7 +113,7 @@ impl Home {
 
 impl NodeSession {
     /// Passes the events of the node with this id to the session's outputs and to the log.
-    pub(super) fn sink(&self, plan: &NodePlan<'_>, id: &NodeId) -> EventSink {
+    pub(super) fn sink(&self, plan: &StartPlan<'_>, id: &NodeId) -> EventSink {
         let mut sinks = self.shared.outputs.sinks();
 
         if self.log.is_some() {

@@ -27,11 +27,11 @@ pub(super) enum NodeKind {
     InCluster(invitation::Cluster),
 }
 
-pub(super) struct NodePlan<'a> {
+pub(super) struct StartPlan<'a> {
     /// The name that the user has given it.
     pub name: Option<String>,
     pub network: Network,
-    pub storage: Storage,
+    pub location: Location,
     pub plot: Plot,
     /// The configuration of the state machine. [`super::start`] adds what depends on the node's key and plot.
     pub config: Config,
@@ -66,7 +66,7 @@ pub(super) struct Network {
 
 /// Where a node keeps its key and its chain.
 #[derive(Debug)]
-pub(super) enum Storage {
+pub(super) enum Location {
     Memory,
     Directory(PathBuf),
     /// The first free one of the default directories for this network and port.
@@ -85,32 +85,32 @@ pub(super) enum Plot {
     Default,
 }
 
-impl<'a> NodePlan<'a> {
+impl<'a> StartPlan<'a> {
     pub(super) fn new(configuration: &Configuration, kind: NodeKind, session: SessionPlan<'a>) -> Self {
         let settings = &configuration.settings;
-        let (network, storage) = match kind {
-            NodeKind::Standalone => (Network::named_by(settings), Storage::of(settings)),
+        let (network, location) = match kind {
+            NodeKind::Standalone => (Network::named_by(settings), Location::of(settings)),
             // The node's own data directory has another chain.
-            NodeKind::InCluster(cluster) => (Network::of_cluster(cluster), Storage::Memory),
+            NodeKind::InCluster(cluster) => (Network::of_cluster(cluster), Location::Memory),
         };
 
         let rpc = settings.rpc_address();
         // The journal in a data directory is a part of the state.
-        let keeps_journal = !matches!(storage, Storage::Memory);
-        let has_subscribers = rpc.is_some() || settings.join.is_some() || keeps_journal;
+        let keeps_journal = !matches!(location, Location::Memory);
+        let has_state_readers = rpc.is_some() || settings.join.is_some() || keeps_journal;
 
         Self {
             name: settings.name.as_ref().map(|name| name.0.clone()),
             config: protocol_config(configuration, &network),
             network,
-            storage,
+            location,
             plot: Plot::of(settings),
             miner_threads: NonZeroUsize::new(settings.miner_threads.0 as usize).unwrap_or(NonZeroUsize::MIN),
             listen: settings.listen_address(),
             rpc,
             uses_upnp: settings.upnp && cfg!(feature = "upnp"),
             class: settings.join.clone(),
-            session: SessionPlan { has_subscribers, survives_lost_lines: true, ..session },
+            session: SessionPlan { has_state_readers, survives_lost_lines: true, ..session },
             failures: failures(settings),
             notice: notice(settings),
         }
@@ -173,7 +173,7 @@ impl Network {
     }
 }
 
-impl Storage {
+impl Location {
     pub(super) fn of(settings: &Settings) -> Self {
         if settings.ephemeral {
             return Self::Memory;
@@ -238,7 +238,7 @@ mod tests {
     use std::path::Path;
 
     /// Checks the plan of `rumormill node` with these arguments, on a terminal unless they say otherwise.
-    fn check_plan(kind: NodeKind, arguments: &str, check: impl FnOnce(&NodePlan<'_>)) {
+    fn check_plan(kind: NodeKind, arguments: &str, check: impl FnOnce(&StartPlan<'_>)) {
         let command = DisplayArguments::augment_args(ConfigArguments::augment_args(Command::new("node")));
         let matches = command.no_binary_name(true).get_matches_from(arguments.split(' '));
         let config = ConfigArguments::from_arg_matches(&matches).unwrap();
@@ -246,7 +246,7 @@ mod tests {
 
         let display = DisplayArguments::from_arg_matches(&matches).unwrap();
         let format = matches.get_flag("headless").then_some(Format::Plain);
-        check(&NodePlan::new(&configuration, kind, SessionPlan { format, ..SessionPlan::new(&display, None) }));
+        check(&StartPlan::new(&configuration, kind, SessionPlan { format, ..SessionPlan::new(&display, None) }));
     }
 
     fn address(port: u16) -> SocketAddr {
@@ -258,7 +258,7 @@ mod tests {
         check_plan(NodeKind::Standalone, "8081 127.0.0.1:8080", |plan| {
             assert_eq!(plan.listen, address(8081));
             assert_eq!(plan.config.bootstrap, [address(8080)]);
-            assert!(matches!(plan.storage, Storage::Default { network: None, port: 8081 }), "{:?}", plan.storage);
+            assert!(matches!(plan.location, Location::Default { network: None, port: 8081 }), "{:?}", plan.location);
             assert_eq!(plan.plot, Plot::Unused);
             assert!(plan.failures.is_empty());
         });
@@ -277,7 +277,7 @@ mod tests {
 
         check_plan(NodeKind::InCluster(cluster), "8081 8080 --network monday --data-dir mine", |plan| {
             assert!(Arc::ptr_eq(&plan.network.spec, &spec));
-            assert!(matches!(plan.storage, Storage::Memory), "{:?}", plan.storage);
+            assert!(matches!(plan.location, Location::Memory), "{:?}", plan.location);
             assert_eq!(plan.config.bootstrap, [address(8080), address(9000)]);
 
             let info = plan.run_info(&member.0, Time(0));

@@ -2,9 +2,9 @@
 //!
 //! Networking, mining and sync are not here. They run in the node's own task.
 
-use super::plan::NodePlan;
+use super::plan::StartPlan;
+use super::sample_payments::SamplePayments;
 use super::start::RunningNode;
-use super::traffic::Traffic;
 use super::unless_shut_down;
 use crate::session::Outputs;
 use crate::shutdown::{Reason, Shutdown};
@@ -26,14 +26,14 @@ const STATISTICS_INTERVAL: Duration = Duration::from_secs(10);
 
 /// `payment_rate` is the value of `--traffic`.
 pub(super) async fn serve(
-    plan: &NodePlan<'_>,
+    plan: &StartPlan<'_>,
     payment_rate: Option<f64>,
     running: &mut RunningNode,
     outputs: &Outputs,
     shutdown: &Shutdown,
 ) -> Reason {
     let RunningNode { node, commands, instructions, follower, .. } = running;
-    let mut controls = Controls::new(plan, payment_rate, node, outputs);
+    let mut handler = CommandHandler::new(plan, payment_rate, node, outputs);
 
     let reads_traffic = plan.session.reads_traffic();
     let mut traffic = timer::every(TRAFFIC_INTERVAL, Instant::now());
@@ -44,40 +44,40 @@ pub(super) async fn serve(
         tokio::select! {
             biased;
             reason = &mut shut_down => return reason,
-            Some(command) = commands.recv() => controls.perform(command),
+            Some(command) = commands.recv() => handler.perform(command),
             Some(instruction) = instructions.recv() => match instruction {
                 Instruction::Show(control) => outputs.control(control),
                 Instruction::Follow { dashboard, orders } => follower.follow(node, dashboard, *orders),
             },
-            _ = controls.conversation_timer.tick(), if controls.conversation.is_some() => controls.read_conversation(),
+            _ = handler.conversation_timer.tick(), if handler.conversation.is_some() => handler.read_conversation(),
             _ = traffic.tick(), if reads_traffic => node.command(Command::Read(Counters::Traffic)),
             _ = statistics.tick() => node.command(Command::Read(Counters::Statistics)),
-            () = controls.payments.due() => drop(unless_shut_down(shutdown, controls.payments.pay(node)).await),
+            () = handler.payments.due() => drop(unless_shut_down(shutdown, handler.payments.pay(node)).await),
         }
     }
 }
 
 /// What the commands of the node's dashboard act on.
-struct Controls<'a> {
+struct CommandHandler<'a> {
     node: &'a Node,
     /// What notices call the node.
     name: String,
     outputs: &'a Outputs,
-    payments: Traffic,
+    payments: SamplePayments,
     /// Reads the messages on the link that the dashboard shows.
     conversation: Option<ConversationReader>,
     conversation_timer: Interval,
 }
 
-impl<'a> Controls<'a> {
-    fn new(plan: &NodePlan<'_>, payment_rate: Option<f64>, node: &'a Node, outputs: &'a Outputs) -> Self {
+impl<'a> CommandHandler<'a> {
+    fn new(plan: &StartPlan<'_>, payment_rate: Option<f64>, node: &'a Node, outputs: &'a Outputs) -> Self {
         let name = match (&plan.name, node.address()) {
             (Some(name), _) => name.clone(),
             (None, Some(address)) => format!(":{}", address.port()),
             (None, None) => node.id().short(),
         };
 
-        let payments = Traffic::new(payment_rate);
+        let payments = SamplePayments::new(payment_rate);
         if payments.is_on() {
             outputs.control(RunEvent::SamplePayments { is_on: true });
         }

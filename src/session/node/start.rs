@@ -2,13 +2,13 @@
 
 use super::NodeProtocols;
 use super::open::{Home, NodeSession};
-use super::plan::{NodePlan, Plot};
+use super::plan::{Plot, StartPlan};
 use crate::error::CliError;
 use crate::lookup::roster;
 use crate::output::write_stderr;
 use crate::rpc::{self, RpcServer};
 use crate::session::log::LogGuard;
-use crate::session::rpc::{free_address, public_address, start_for_node};
+use crate::session::rpc::{claim_peer_port, public_address, start_for_node};
 use crate::session::situation::SituationArguments;
 use crate::session::thread_count;
 use crate::shutdown::Shutdown;
@@ -33,11 +33,12 @@ pub(super) struct RunningNode {
     pub commands: UnboundedReceiver<UserCommand>,
     /// From the dashboard of the class that it has joined.
     pub instructions: UnboundedReceiver<Instruction>,
+    /// Carries out the orders among them.
     pub follower: Follower,
 }
 
 pub(super) async fn start(
-    plan: &NodePlan<'_>,
+    plan: &StartPlan<'_>,
     home: Home,
     protocols: NodeProtocols<'_>,
     session: &mut NodeSession,
@@ -47,8 +48,8 @@ pub(super) async fn start(
     let directory = home.path().map(Path::to_owned);
     let plot = open_plot(plan, &home)?;
 
-    let (listen, occupied) = free_address(plan.listen).await;
-    if let Some(error) = occupied {
+    let (listen, why_elsewhere) = claim_peer_port(plan.listen).await;
+    if let Some(error) = why_elsewhere {
         session.failures.add("port", error);
     }
 
@@ -77,7 +78,7 @@ pub(super) async fn start(
 }
 
 /// Opens the plot file, if the node mines with one.
-fn open_plot(plan: &NodePlan<'_>, home: &Home) -> Result<Option<PlotFile>, CliError> {
+fn open_plot(plan: &StartPlan<'_>, home: &Home) -> Result<Option<PlotFile>, CliError> {
     let path = match &plan.plot {
         Plot::Unused => return Ok(None),
         Plot::Given(path) => Some(path.clone()),
@@ -104,7 +105,7 @@ fn open_plot(plan: &NodePlan<'_>, home: &Home) -> Result<Option<PlotFile>, CliEr
 }
 
 /// Adds what depends on the node's id and plot to the planned configuration.
-fn complete_config(plan: &NodePlan<'_>, id: NodeId, plot: Option<&PlotFile>, situation: &SituationArguments) -> Config {
+fn complete_config(plan: &StartPlan<'_>, id: NodeId, plot: Option<&PlotFile>, situation: &SituationArguments) -> Config {
     let mut config = plan.config.clone();
 
     if let Some(mining) = &mut config.mining
@@ -125,7 +126,7 @@ fn complete_config(plan: &NodePlan<'_>, id: NodeId, plot: Option<&PlotFile>, sit
     config
 }
 
-fn builder(plan: &NodePlan<'_>, home: Home, plot: Option<PlotFile>) -> NodeBuilder {
+fn builder(plan: &StartPlan<'_>, home: Home, plot: Option<PlotFile>) -> NodeBuilder {
     let mut builder = Node::builder(Arc::clone(&plan.network.spec))
         .transport(plan.network.transport)
         .keys(home.keys)
@@ -147,7 +148,7 @@ fn builder(plan: &NodePlan<'_>, home: Home, plot: Option<PlotFile>) -> NodeBuild
     builder
 }
 
-fn with_protocols(builder: NodeBuilder, plan: &NodePlan<'_>, mut factories: ProtocolFactories) -> NodeBuilder {
+fn with_protocols(builder: NodeBuilder, plan: &StartPlan<'_>, mut factories: ProtocolFactories) -> NodeBuilder {
     if plan.session.shows_messages() {
         factories = factories.traced();
     }
@@ -160,7 +161,7 @@ fn with_protocols(builder: NodeBuilder, plan: &NodePlan<'_>, mut factories: Prot
 /// Has a member of a class report to its dashboard. Also returns the instructions from there; other nodes get none.
 fn with_class(
     mut builder: NodeBuilder,
-    plan: &NodePlan<'_>,
+    plan: &StartPlan<'_>,
     session: &NodeSession,
 ) -> (NodeBuilder, UnboundedReceiver<Instruction>) {
     let (sender, instructions) = unbounded_channel();
@@ -187,7 +188,7 @@ fn start_error(error: &StartError) -> CliError {
 }
 
 fn start_rpc(
-    plan: &NodePlan<'_>,
+    plan: &StartPlan<'_>,
     node: &Node,
     session: &NodeSession,
     directory: Option<&Path>,
@@ -202,7 +203,7 @@ fn start_rpc(
 }
 
 /// Lets `status` and `watch` find the node, even after it has stopped.
-fn add_to_roster(plan: &NodePlan<'_>, node: &Node, directory: PathBuf) {
+fn add_to_roster(plan: &StartPlan<'_>, node: &Node, directory: PathBuf) {
     let Some(address) = public_address(plan.listen, node) else { return };
     let entry = roster::Entry {
         name: plan.name.clone(),

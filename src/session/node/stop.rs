@@ -1,7 +1,7 @@
 //! Stops a node, and then all that follow it, so that they get its last events.
 
 use super::open::NodeSession;
-use super::plan::NodePlan;
+use super::plan::StartPlan;
 use super::start::RunningNode;
 use crate::output::report;
 use crate::rpc;
@@ -11,7 +11,7 @@ use rumormill_scenario::system_time;
 
 /// Fails if the node could not store its last changes.
 pub(super) async fn stop(
-    plan: &NodePlan<'_>,
+    plan: &StartPlan<'_>,
     running: RunningNode,
     mut session: NodeSession,
     shutdown: &Shutdown,

@@ -164,7 +164,8 @@ impl Synchronizer {
         let is_valid = self.ledger.is_valid(&id);
         if self.ledger.insert_body(id, Arc::clone(block)) {
             if is_valid {
-                // It is from before the snapshot, or the store has lost it. Either way, it has to be stored.
+                // It is from before the snapshot, or the store has lost it. Either way, it has to be stored, which `on_message` does
+                // after each answer with a block.
                 self.history.push(Arc::clone(block));
             } else if let Some(sender) = from.and_then(|connection| peers.sender(connection)) {
                 self.remember_sender(id, sender);

@@ -2,7 +2,7 @@
 //! comments of fields and variants are the reference.
 
 use super::expectation::Expectation;
-use super::link_table::LinkTable;
+use super::link_rules::LinkRules;
 use super::timeline::TimelineItem;
 use super::traffic::TrafficRate;
 use super::tuning::{self, SyncMode, Tuning};
@@ -528,9 +528,9 @@ impl Preset {
         edges
     }
 
-    /// Conditions of what `from` sends to `to` while no fault is active. To look up many links, use a `LinkTable`.
+    /// Conditions of what `from` sends to `to` while no fault is active. To look up many links, use a `LinkRules`.
     pub fn link(&self, from: u32, to: u32) -> LinkConditions {
-        LinkTable::new(self).conditions(from, to)
+        LinkRules::new(self).conditions(from, to)
     }
 
     /// An upper bound of the round trip time of all links while no fault is active, including jitter.

@@ -1,7 +1,7 @@
 //! The network of a preset: the names of its nodes, their layout, and its links as a network file has them.
 
 use super::Preset;
-use super::link_table::LinkTable;
+use super::link_rules::LinkRules;
 use crate::topology::Layout;
 use crate::topology::formats::{self, Conditions, Link, Network};
 use crate::values::units::UNLIMITED;
@@ -28,7 +28,7 @@ impl Preset {
 
     /// The nodes and links of this preset, with the conditions that they have while no fault is active.
     pub fn to_network(&self) -> Network {
-        let table = LinkTable::new(self);
+        let table = LinkRules::new(self);
         let conditions = |from, to| {
             let LinkConditions { latency, jitter, loss, bandwidth, cut, .. } = table.conditions(from, to);
             let loss = if cut { MILLION } else { loss };

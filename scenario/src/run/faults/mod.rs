@@ -126,7 +126,7 @@ impl FaultScheduler {
         }
     }
 
-    /// Sets the links and starts the nodes.
+    /// Queues the actions that set the links and start the nodes. To the scheduler, that is the first change of the network's state.
     pub fn start(&mut self) {
         self.update_network(true);
         self.advance(Duration::ZERO);

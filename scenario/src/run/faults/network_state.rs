@@ -10,7 +10,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 /// Whether a node runs, and how it ended if not.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(super) enum Lifecycle {
+pub(super) enum Liveness {
     /// Not started yet, or shut down.
     #[default]
     Stopped,
@@ -20,7 +20,7 @@ pub(super) enum Lifecycle {
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) struct NodeState {
-    run: Lifecycle,
+    run: Liveness,
     paused: bool,
     disk_full: bool,
     clock_skew_ms: i64,
@@ -35,10 +35,10 @@ pub(super) struct NetworkState {
 /// The state of the nodes with these faults. `should_run` contains the nodes that run without them.
 pub(super) fn nodes_with_faults(count: u32, should_run: &BTreeSet<u32>, faults: &[ActiveFault]) -> Vec<NodeState> {
     // Only a running node can end.
-    let end = |node: &mut NodeState, how| node.run = if node.run == Lifecycle::Running { how } else { node.run };
+    let end = |node: &mut NodeState, how| node.run = if node.run == Liveness::Running { how } else { node.run };
     let mut nodes = vec![NodeState::default(); count as usize];
     for node in should_run.range(..count) {
-        nodes[*node as usize].run = Lifecycle::Running;
+        nodes[*node as usize].run = Liveness::Running;
     }
 
     for active in faults {
@@ -50,8 +50,8 @@ pub(super) fn nodes_with_faults(count: u32, should_run: &BTreeSet<u32>, faults: 
         match &active.entry.fault.kind {
             Fault::Pause(nodes) => change_nodes(nodes, &|node| node.paused = true),
             Fault::DiskFull(nodes) => change_nodes(nodes, &|node| node.disk_full = true),
-            Fault::Kill(nodes) => change_nodes(nodes, &|node| end(node, Lifecycle::Killed)),
-            Fault::Leave(nodes) => change_nodes(nodes, &|node| end(node, Lifecycle::Stopped)),
+            Fault::Kill(nodes) => change_nodes(nodes, &|node| end(node, Liveness::Killed)),
+            Fault::Leave(nodes) => change_nodes(nodes, &|node| end(node, Liveness::Stopped)),
             Fault::ClockSkew { nodes, millis } => change_nodes(nodes, &|node| node.clock_skew_ms = *millis),
             // The others change only links, or have all of their effect when they begin.
             _ => {}
@@ -91,17 +91,17 @@ pub(super) fn links_with_faults(
 
 impl NetworkState {
     pub(super) fn is_running(&self, node: u32) -> bool {
-        self.nodes.get(node as usize).is_some_and(|node| node.run == Lifecycle::Running)
+        self.nodes.get(node as usize).is_some_and(|node| node.run == Liveness::Running)
     }
 
     /// Whether the node runs and is not paused.
     pub(super) fn is_responsive(&self, node: u32) -> bool {
-        self.nodes.get(node as usize).is_some_and(|node| node.run == Lifecycle::Running && !node.paused)
+        self.nodes.get(node as usize).is_some_and(|node| node.run == Liveness::Running && !node.paused)
     }
 
     pub(super) fn set_killed(&mut self, node: u32) {
         if let Some(node) = self.nodes.get_mut(node as usize) {
-            node.run = Lifecycle::Killed;
+            node.run = Liveness::Killed;
         }
     }
 
@@ -120,9 +120,9 @@ impl NetworkState {
         let changed: Vec<_> = nodes.filter(|(_, (current, target))| current != target).collect();
 
         for &(index, (current, target)) in &changed {
-            if current.run == Lifecycle::Running && target.run != Lifecycle::Running {
+            if current.run == Liveness::Running && target.run != Liveness::Running {
                 actions.push(match target.run {
-                    Lifecycle::Killed => Action::Control(index, NodeAction::Kill),
+                    Liveness::Killed => Action::Control(index, NodeAction::Kill),
                     _ => Action::Control(index, NodeAction::Command(Command::Shutdown)),
                 });
             }
@@ -133,7 +133,7 @@ impl NetworkState {
             }
         }
         for (index, (current, target)) in changed {
-            let starts = current.run != Lifecycle::Running && target.run == Lifecycle::Running;
+            let starts = current.run != Liveness::Running && target.run == Liveness::Running;
             // The disk keeps its state while the node is down, so it is set before the start.
             if current.disk_full != target.disk_full {
                 actions.push(Action::Control(index, NodeAction::DiskFull(target.disk_full)));
@@ -146,7 +146,7 @@ impl NetworkState {
             }
             // A restarted node has no clock skew.
             let skew_changes = current.clock_skew_ms != target.clock_skew_ms || (starts && target.clock_skew_ms != 0);
-            if target.run == Lifecycle::Running && skew_changes {
+            if target.run == Liveness::Running && skew_changes {
                 let command = Command::SkewClock { millis: target.clock_skew_ms };
                 actions.push(Action::Control(index, NodeAction::Command(command)));
             }

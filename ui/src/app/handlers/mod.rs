@@ -33,7 +33,8 @@ pub(super) enum Handler {
     Contents,
     /// The order and the columns of a table.
     Table,
-    /// Whatever depends on the open view, such as a fault of its selected link: [`View::perform`](crate::views::View::perform).
+    /// Whatever depends on the open view: [`View::perform`](crate::views::View::perform). Views pass the keys of faults on to
+    /// `input::fault_keys`, with what they have selected.
     View,
     /// A command, a filter or an amount.
     Typing,

@@ -6,7 +6,7 @@
 //! 1. The incidents are sorted by time, and those of the same time by arrival.
 //! 2. Those that only a later version knows are left out.
 //! 3. A peer has at most one penalty within [`SAME_MISBEHAVIOR`].
-//! 4. A run has one end. A node that fails still shuts down in order, and then the failure counts.
+//! 4. A node that fails still shuts down in order, but only the failure is kept. Other reports of one end are all kept.
 //! 5. Each [`Class`] has its own limit, so that restless peers displace neither a crash nor a ban. A full class drops its oldest
 //!    incident, unless it has a restart loop: that gives up a round, so that it doesn't push out what led to it.
 //!
@@ -98,6 +98,7 @@ impl Journal {
         }
     }
 
+    /// Whether the peer has a penalty shortly before this one, or at any time after it.
     fn repeats_penalty(&self, incident: &Incident) -> bool {
         let Happening::Penalized { peer, .. } = &incident.what else { return false };
         self.incidents.iter().any(|known| {

@@ -48,7 +48,8 @@ impl Breaks {
     }
 }
 
-/// Whether a connection has failed, rather than been ended by a decision of either node.
+/// Whether the link is to blame for the end of a connection. That doesn't depend on `ended_by`: a node that closes after a timeout, or
+/// without a goodbye that arrives, only reacts to a link that has failed.
 const fn is_break(reason: &DisconnectReason) -> bool {
     use DisconnectReason::{Aborted, ClosedByPeer, ConnectionReset, Encryption, FrameTimeout, Network, PingTimeout};
     matches!(reason, PingTimeout(_) | FrameTimeout | ClosedByPeer | ConnectionReset | Aborted | Network(_) | Encryption(_))

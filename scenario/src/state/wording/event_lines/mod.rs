@@ -153,7 +153,7 @@ impl<W: Write> Lines<W> {
         Self { bar_columns: columns, ..self }
     }
 
-    /// Prints text lines for events up to this level. JSON lines contain all events.
+    /// Prints text lines for events up to this level. JSON lines don't depend on it.
     pub fn with_level(self, level: LogLevel) -> Self {
         Self { level, ..self }
     }

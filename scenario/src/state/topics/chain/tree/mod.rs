@@ -2,12 +2,13 @@
 //!
 //! The tree has each block that any node has reported, and the tip of each running node. It validates nothing, and these always hold:
 //!
-//! - The blocks are sorted by height, and then by time. So a parent comes before its children. A block's *position* in that list is
+//! - The blocks are sorted by height, so a parent comes before its children. A block's *position* in that list is
 //!   valid until the list changes.
 //! - A block is there once, however many nodes report it. Later reports only fill in its header and its transfers.
 //! - A parent or the block of a tip may be missing: it is too old, has not arrived yet, or a recording lacks it. That alone is never
 //!   taken for a fork.
-//! - A block is secret from when a node that hides its blocks mines it, until an honest node has it, or a secret block above it.
+//! - A block is secret from when a node that hides its blocks mines it, until an honest node has it or one of its secret
+//!   descendants.
 //!
 //! `pruning` says which blocks are kept, and `branches` which of them are shared, on a branch or stale.
 

@@ -4,7 +4,7 @@
 //! |---|---|
 //! | The highest tip rises | Blocks that are [`TREE_HEIGHTS`] or more below it |
 //! | There are more than [`TREE_BLOCKS`] | Stale blocks, and then the lowest ones, down to half of that limit |
-//! | No running node follows the highest chain | Every chain that none follows |
+//! | In `watch`, a node starts or stops, and no running one follows the highest chain | Every chain that none follows |
 //!
 //! A fork can be older than the lowest block, so dropping the lowest ones has two exceptions:
 //!

@@ -10,7 +10,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 /// Finds the conditions of a link without trying every rule: presets of measured networks have one for each link.
-pub(crate) struct LinkTable<'p> {
+pub(crate) struct LinkRules<'p> {
     preset: &'p Preset,
     /// Positions of the rules between two nodes, by these nodes, the lower one first.
     pairs: BTreeMap<(u32, u32), Vec<usize>>,
@@ -18,7 +18,7 @@ pub(crate) struct LinkTable<'p> {
     general: Vec<usize>,
 }
 
-impl<'p> LinkTable<'p> {
+impl<'p> LinkRules<'p> {
     pub(crate) fn new(preset: &'p Preset) -> Self {
         let mut table = Self { preset, pairs: BTreeMap::new(), general: Vec::new() };
         for (position, rule) in preset.links.between.iter().enumerate() {

@@ -1,6 +1,6 @@
 //! What the user has changed in a run, as the timeline of a preset.
 //!
-//! The fault scheduler knows the manual faults and all lasting changes. The [`Journal`] adds the payments and blocks that single nodes
+//! The fault scheduler knows the manual faults and all lasting changes. [`UserChanges`] adds the payments and blocks that single nodes
 //! were asked for, from the dashboard or by RPC, and names the commands that a preset cannot express.
 
 use super::runner::ScenarioRunner;
@@ -21,7 +21,7 @@ const SHORTENED_IDLE: Duration = Duration::from_secs(10);
 /// Blocks that are requested within this time are saved as one entry.
 const SAME_REQUEST: Duration = Duration::from_secs(1);
 
-pub(super) struct Journal {
+pub(super) struct UserChanges {
     /// The payments and blocks on request.
     entries: Vec<TimelineEntry>,
     /// What a preset cannot contain, in words.
@@ -34,7 +34,7 @@ pub(super) struct Journal {
     script_end: Duration,
 }
 
-impl Journal {
+impl UserChanges {
     pub(super) fn new(plan: &Plan) -> Self {
         let faults = plan.timeline.iter().map(|entry| entry.end().unwrap_or(entry.at));
         let random = plan.random_faults.iter().map(|fault| fault.until.unwrap_or(fault.at));
@@ -87,7 +87,7 @@ impl ScenarioRunner<'_> {
     pub(super) fn note_command(&mut self, node: u32, command: &Command) {
         self.story.on_command();
         if let Err(what) = self.record_command(node, command) {
-            self.journal.omitted.insert(what);
+            self.user_changes.omitted.insert(what);
         }
         self.store_network();
     }
@@ -101,13 +101,13 @@ impl ScenarioRunner<'_> {
         match *command {
             Command::Transfer { to, amount, fee } => {
                 let to = self.owner(to).ok_or("the payments to accounts outside the cluster")?;
-                self.journal.add(now, Fault::Pay { amount, from: node, to, fee });
+                self.user_changes.add(now, Fault::Pay { amount, from: node, to, fee });
             }
             // The events of the payment tell which version counts.
             Command::ReplaceTransfer { .. } => {}
             Command::MineBlock => {
-                if !self.journal.extend_mining(node, now) {
-                    self.journal.add(now, Fault::Mine { blocks: 1, node });
+                if !self.user_changes.extend_mining(node, now) {
+                    self.user_changes.add(now, Fault::Mine { blocks: 1, node });
                 }
             }
             Command::Mine(mining) => {
@@ -159,10 +159,10 @@ impl ScenarioRunner<'_> {
     /// A payment is there once, as the version that counts, unless it was cancelled. A fault of the preset that the user has undone
     /// is there with the duration that it had.
     pub fn manual_changes(&self) -> Vec<TimelineEntry> {
-        let mut changes = [self.faults.undone_faults(), self.faults.manual_faults(), &self.journal.entries].concat();
+        let mut changes = [self.faults.undone_faults(), self.faults.manual_faults(), &self.user_changes.entries].concat();
         changes.shared_sort_by_key(|entry| entry.at);
         changes.dedup_by(|later, earlier| matches!(later.fault.kind, Fault::Connect { .. }) && later.fault == earlier.fault);
-        for (&(from, _), versions) in &self.journal.replaced {
+        for (&(from, _), versions) in &self.user_changes.replaced {
             let [Some(first), latest] = versions.map(|Transfer { to, amount, fee, .. }| {
                 self.owner(to).filter(|to| *to != from && amount > 0).map(|to| Fault::Pay { amount, from, to, fee })
             }) else {
@@ -181,7 +181,7 @@ impl ScenarioRunner<'_> {
     pub(super) fn save_preset(&self) -> Result<String, String> {
         let mut changes = self.manual_changes();
         let unsaved_end = self.faults.has_undone_unscheduled.then_some("the early end of faults that have no fixed time");
-        let omitted = self.journal.omitted.iter().copied().chain(unsaved_end).collect::<Vec<_>>().join(", ");
+        let omitted = self.user_changes.omitted.iter().copied().chain(unsaved_end).collect::<Vec<_>>().join(", ");
         if changes.is_empty() {
             let reason = if omitted.is_empty() {
                 "there are no manual faults".to_owned()
@@ -205,7 +205,7 @@ impl ScenarioRunner<'_> {
         let is_undone = |entry: &TimelineEntry| self.faults.undone_faults().contains(entry);
         let first = changes.iter().filter_map(|entry| if is_undone(entry) { entry.end() } else { Some(entry.at) }).min();
         let story_end = self.story.scenes.last().map(|moment| moment.at).max(self.faults.last_triggered()).unwrap_or_default();
-        let idle = first.unwrap_or_default().saturating_sub(self.journal.script_end.max(story_end));
+        let idle = first.unwrap_or_default().saturating_sub(self.user_changes.script_end.max(story_end));
         if idle <= MAX_IDLE {
             return Duration::ZERO;
         }

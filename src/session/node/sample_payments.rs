@@ -22,7 +22,7 @@ pub(super) fn parse_rate(text: &str) -> Result<f64, String> {
     rate.ok_or_else(|| format!("write the payments a second, from {} to {}, as in --traffic 0.5", RATES.start(), RATES.end()))
 }
 
-pub(super) struct Traffic {
+pub(super) struct SamplePayments {
     rate: f64,
     /// `None` while it is off.
     timer: Option<Interval>,
@@ -30,14 +30,14 @@ pub(super) struct Traffic {
     count: u64,
 }
 
-impl Traffic {
+impl SamplePayments {
     /// Without a rate it is off.
     pub(super) fn new(rate: Option<f64>) -> Self {
-        let mut traffic = Self { rate: rate.unwrap_or(DEFAULT_RATE), timer: None, count: 0 };
+        let mut payments = Self { rate: rate.unwrap_or(DEFAULT_RATE), timer: None, count: 0 };
         if rate.is_some() {
-            traffic.toggle();
+            payments.toggle();
         }
-        traffic
+        payments
     }
 
     pub(super) const fn is_on(&self) -> bool {
@@ -106,10 +106,10 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn payments_are_due_only_while_it_is_on() {
-        let mut traffic = Traffic::new(None);
+        let mut payments = SamplePayments::new(None);
         for is_on in [false, true, false] {
-            assert_eq!(timeout(Duration::from_secs(5), traffic.due()).await.is_ok(), is_on);
-            traffic.toggle();
+            assert_eq!(timeout(Duration::from_secs(5), payments.due()).await.is_ok(), is_on);
+            payments.toggle();
         }
     }
 }

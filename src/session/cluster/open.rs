@@ -1,0 +1,68 @@
+//! Opens what a cluster needs before it starts: its backend, and all that takes its events.
+
+use super::plan::ClusterPlan;
+use super::site::Site;
+use super::{ClusterSettings, backend};
+use crate::error::CliError;
+use crate::output::write_stderr;
+use crate::session::invitation::Invitation;
+use crate::session::{RunClock, Session, signals};
+use crate::shutdown::Shutdown;
+use rumormill_scenario::{Backend, Preset};
+use std::io::IsTerminal;
+
+pub(super) struct OpenCluster {
+    pub backend: Box<dyn Backend>,
+    pub session: Session,
+    /// `None` for a simulation, which no other node can join.
+    pub invitation: Option<Invitation>,
+}
+
+/// `preset` is the whole one, as in the first run, because the keys and the chain follow from it.
+pub(super) fn open(
+    settings: &ClusterSettings<'_>,
+    plan: &ClusterPlan<'_>,
+    preset: &Preset,
+    site: &Site,
+    shutdown: &Shutdown,
+) -> Result<OpenCluster, CliError> {
+    let backend = open_backend(settings, preset, site, shutdown)?;
+    let invitation = backend.start_ms().and_then(|start_ms| Invitation::new(preset, start_ms, site.path()));
+    let session = open_session(plan, backend.as_ref(), invitation.as_ref())?;
+    Ok(OpenCluster { backend, session, invitation })
+}
+
+/// Creates the backend, and begins to handle signals as late as possible. Until then a signal ends the process at once, which is
+/// what the user wants while the first blocks of a long chain are mined.
+fn open_backend(
+    settings: &ClusterSettings<'_>,
+    preset: &Preset,
+    site: &Site,
+    shutdown: &Shutdown,
+) -> Result<Box<dyn Backend>, CliError> {
+    if settings.processes {
+        // This backend may create a temporary directory, which has to be removed again.
+        signals::listen(shutdown.clone())?;
+        return backend::create(settings, preset, site);
+    }
+
+    let backend = backend::create(settings, preset, site)?;
+    signals::listen(shutdown.clone())?;
+    Ok(backend)
+}
+
+/// Also tells the user how another node can join.
+fn open_session(plan: &ClusterPlan<'_>, backend: &dyn Backend, invitation: Option<&Invitation>) -> Result<Session, CliError> {
+    let start = backend.start_time();
+    let mut info = plan.run_info(start);
+
+    if let Some(text) = invitation.map(Invitation::text) {
+        if plan.session.has_dashboard() {
+            info.about = format!("{}\n{text}", info.about);
+        } else if std::io::stderr().is_terminal() {
+            write_stderr(format_args!("{text}"));
+        }
+    }
+
+    Session::open(&plan.session, info, RunClock::starting_at(start), |_| {})
+}
