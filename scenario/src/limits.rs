@@ -138,7 +138,7 @@ pub const CHILD_START_TIMEOUT: Duration = Duration::from_secs(60);
 /// How much of the end of a child's standard error is searched for its last line, in bytes.
 pub const CHILD_STDERR_TAIL: u64 = 4_096;
 
-/// Blocks that a user can replace in a node's chain. Nodes keep the states of the last 64 blocks.
+/// Blocks that a user can replace in a node's chain. A node's snapshot, from which it replays after a restart, is at least 64 blocks deep.
 pub const REORG_BLOCKS: u64 = 50;
 
 /// How long a node may take to switch to a branch with [`REORG_BLOCKS`].

@@ -133,7 +133,7 @@ fn state_of_a_run_has_layers_without_cycles() {
 }
 
 /// The modules of the state machine. Each uses the internals of those before it only.
-const PROTO: [&str; 29] = [
+const PROTO: [&str; 30] = [
     "limits",
     "block_details",
     "time",
@@ -146,6 +146,7 @@ const PROTO: [&str; 29] = [
     "timers",
     "counters",
     "io",
+    "block_requests",
     "barrier",
     "config",
     "dials",

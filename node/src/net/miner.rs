@@ -50,6 +50,12 @@ pub(super) struct Miner {
     threads: Vec<Sender<Option<Arc<Assignment>>>>,
     /// Number of the current job, or a higher one if there is none.
     current: Arc<AtomicU64>,
+    /// How often the job was set. `current` also counts each block that was found.
+    jobs: u64,
+    /// How many blocks the node has received from the threads.
+    received: u64,
+    /// How many they had found when the last job was withdrawn.
+    withdrawn: u64,
 }
 
 impl Miner {
@@ -83,18 +89,31 @@ impl Miner {
             Ok(sender)
         };
         let threads = (0..count).map(start).collect::<std::io::Result<_>>()?;
-        Ok(Self { clock: clock.clone(), pause: Arc::clone(pause), threads, current })
+        Ok(Self { clock: clock.clone(), pause: Arc::clone(pause), threads, current, jobs: 0, received: 0, withdrawn: 0 })
     }
 
     /// Replaces the current job.
     pub(super) fn set(&mut self, job: Job) {
         let number = self.current.fetch_add(1, Ordering::Relaxed) + 1;
+        self.jobs += 1;
         let given = (self.clock.now(), self.pause.paused());
         let assignment = job.map(|job| Arc::new(Assignment { number, job, given, templates: OnceLock::new() }));
         for thread in &self.threads {
             // Fails only if the thread has panicked.
             let _ = thread.send(assignment.clone());
         }
+    }
+
+    /// Ends the current job, and withdraws the blocks that are still on their way to the node.
+    pub(super) fn withdraw(&mut self) {
+        self.set(None);
+        self.withdrawn = self.current.load(Ordering::Relaxed) - self.jobs;
+    }
+
+    /// Counts a block that has arrived from the threads. Returns false if it was withdrawn.
+    pub(super) fn receive(&mut self) -> bool {
+        self.received += 1;
+        self.received > self.withdrawn
     }
 }
 

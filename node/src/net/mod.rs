@@ -58,7 +58,7 @@ pub use builder::{NodeBuilder, StartError};
 pub use clock::{catch_up_with, node_time};
 pub use dns::{DnsResolver, NameError};
 pub use node::Events;
-pub use node::{Node, NodeClient, RequestError, SimulatedClients, StopError};
+pub use node::{MiningError, Node, NodeClient, RequestError, SimulatedClients, StopError};
 pub use port_mapping::{Upnp, UpnpError};
 pub use secure::{SecureError, Transport, UnknownTransport};
 pub use sockets::{bind_tcp, is_without_ipv6};

@@ -1,5 +1,6 @@
 //! Decides when to mine, and on which template. The driver does the hashing.
 
+use super::block_requests::BlockRequests;
 use super::context::Context;
 use super::limits::{
     LOWERING_BLOCK_TIMES, MINED_KEPT, MINING_DELAY, REQUEST_ADJUSTMENT, REQUESTED_DIFFICULTY_PERCENT, REQUESTED_HASHES,
@@ -66,8 +67,8 @@ pub(super) struct Miner {
     /// When the block will be found, if the driver knows that; see [`Input::BlockDue`](super::Input::BlockDue).
     due: Option<Time>,
     started: Option<Time>,
-    /// How many blocks are still to be mined as fast as possible; see [`Command::MineBlock`](super::Command::MineBlock).
-    requested: u32,
+    /// The blocks that are to be mined as fast as possible.
+    pub(super) requested: BlockRequests,
     raised: Option<Raised>,
     /// Blocks of this node that have had no [`Event::BlockMined`] yet.
     unreported: SmallSet<BlockId>,
@@ -93,9 +94,10 @@ impl Miner {
         if ledger.spec().seal != SealKind::Work {
             return cx.warn("a block cannot be mined on request: on this chain it takes time, not hashes".to_owned());
         }
-        self.requested = self.requested.saturating_add(1);
+        self.requested.add();
         let (height, from) = (ledger.tip().height, ledger.difficulty());
-        let is_too_much = self.requests_at_once(ledger, cx.clock(), self.requested) < self.requested;
+        let waiting = self.requested.waiting();
+        let is_too_much = self.requests_at_once(ledger, cx.clock(), waiting) < waiting;
         let new = Raised { from, by_requests: false, is_high: false, requested_at: height, adjusted_at: height };
         let raised = self.raised.get_or_insert(new);
         raised.by_requests |= is_too_much;
@@ -122,7 +124,7 @@ impl Miner {
     fn time_to_lower_difficulty(&mut self, cx: &mut Context, ledger: &Ledger, conditions: &Conditions) -> Option<Duration> {
         let raised = self.raised.as_mut()?;
         let (height, difficulty) = (ledger.tip().height, ledger.difficulty());
-        if self.requested > 0 {
+        if self.requested.waiting() > 0 {
             raised.requested_at = height;
         }
         // The difficulty varies by a sixth without requests.
@@ -145,6 +147,12 @@ impl Miner {
         });
         cx.report(Failure::DIFFICULTY.into(), problem);
         is_high.then(|| interval.saturating_sub(cx.now.since(conditions.tip_since)))
+    }
+
+    /// The main chain has changed.
+    pub(super) fn on_new_tip(&mut self, cx: &mut Context, ledger: &Ledger, mempool: &mut Mempool, conditions: &Conditions) {
+        self.requested.on_new_tip(ledger);
+        self.update(cx, ledger, mempool, conditions);
     }
 
     /// Makes a new template for the current tip, or stops mining.
@@ -171,7 +179,7 @@ impl Miner {
         if let Some(wait) = wait.filter(|wait| !wait.is_zero()) {
             cx.set_timer(wait, Timer::Mine);
         }
-        let is_urgent = self.request.is_some() || self.requested > 0 || wait == Some(Duration::ZERO);
+        let is_urgent = self.request.is_some() || self.requested.waiting() > 0 || wait == Some(Duration::ZERO);
         let mining = if is_urgent { Some(URGENT_MINING) } else { cx.config.mining };
         let Some(mining) = mining.filter(|_| !cx.stopping) else { return self.stop(cx) };
         if let Some(until) = conditions.catching_up_until {
@@ -186,7 +194,7 @@ impl Miner {
         let miner = cx.id.account();
         let for_protocol = self.request.and_then(|parent| ledger.requested_mining_job_on(&parent.id(ledger), miner, cx.clock()));
         let mut job = for_protocol.unwrap_or_else(|| match wait {
-            _ if self.requested > 0 => ledger.requested_mining_job(miner, self.usual_difficulty(ledger), cx.clock()),
+            _ if self.requested.waiting() > 0 => ledger.requested_mining_job(miner, self.usual_difficulty(ledger), cx.clock()),
             Some(Duration::ZERO) => ledger.lowering_mining_job(miner, cx.clock(), LOWERING_BLOCK_TIMES),
             _ => ledger.mining_job(miner),
         });
@@ -260,13 +268,8 @@ impl Miner {
         self.request.is_some_and(|requested| requested.id(ledger) == *parent)
     }
 
-    /// This node mined a block, for a protocol or not. Blocks far below the tip are forgotten.
-    pub(super) fn note_mined(&mut self, ledger: &Ledger, id: BlockId, is_for_protocol: bool) {
-        if is_for_protocol {
-            self.request = None;
-        } else {
-            self.requested = self.requested.saturating_sub(1);
-        }
+    /// This node mined a block, or a user has submitted one. Blocks far below the tip are forgotten.
+    pub(super) fn note_mined(&mut self, ledger: &Ledger, id: BlockId) {
         let tip = ledger.tip().height;
         self.unreported.retain(|id| ledger.header(id).is_some_and(|header| header.height + MINED_KEPT >= tip));
         // Two requests in one millisecond can give the same block.
@@ -379,7 +382,7 @@ mod tests {
         let (mut cx, ledger, _, mut miner) = fixture();
         let mut builder = Builder::new(easy_spec());
         let (own, other) = (builder.mine(vec![pay(0, 0, 5, 3)], 1), builder.mine(Vec::new(), 2));
-        miner.note_mined(&ledger, own.id(), false);
+        miner.note_mined(&ledger, own.id());
         for block in [&own, &other, &own] {
             miner.report_own(&mut cx, &ledger, block);
         }
@@ -400,7 +403,7 @@ mod tests {
             _ => 0,
         };
         assert_eq!(speed(&cx), URGENT_MINING.tries_per_second);
-        miner.note_mined(&ledger, ledger.tip().id, false);
+        miner.requested.on_found(ledger.tip().id);
         miner.update(&mut cx, &ledger, &mut mempool, &READY);
         assert!(matches!(cx.out.last(), Some(Output::Mine(None))), "it stops again");
     }

@@ -21,6 +21,7 @@
 
 mod barrier;
 mod block_details;
+mod block_requests;
 mod config;
 mod connection;
 mod context;

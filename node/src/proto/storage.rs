@@ -25,7 +25,7 @@ pub(super) struct Storage {
     /// Whether the store does not have the headers before the snapshot that the node started from.
     lacks_headers: bool,
     /// Whether the last attempt failed and [`Timer::StoreRetry`] is set.
-    waits_for_retry: bool,
+    pub(super) waits_for_retry: bool,
     /// The last error, if nothing was stored since.
     error: Option<String>,
     read_errors: LogThrottle,

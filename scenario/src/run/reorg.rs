@@ -1,19 +1,75 @@
 //! Replaces the last blocks of a node's chain, to show what a reorg does.
 
-use super::backend::clock_time;
-use super::node_factory::mine_block;
+use super::node_factory::{connect_block, mine_block};
 use crate::limits::{REORG_BLOCKS, REORG_TIMEOUT};
-use rumormill_node::chain::{KeyPair, SealKind};
-use rumormill_node::net::{NodeClient, RequestError};
-use rumormill_node::proto::Event;
+use rumormill_node::chain::{AccountId, Block, BlockId, KeyPair, Ledger, SealKind};
+use rumormill_node::net::{MiningError, NodeClient, RequestError, node_time};
+use rumormill_node::proto::{Event, State};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
+use tokio::runtime::Handle;
+use tokio::task::spawn_blocking;
 
-/// Mines a branch of empty blocks that replaces the last `depth` blocks of a node. Its peers follow, like any others.
+/// Mines a branch of empty blocks that replaces the last `depth` blocks of a node, and those that it adds meanwhile. Its peers follow,
+/// like any others. Returns once the node has stored the branch.
 ///
 /// # Errors
 /// Why that is not possible.
 pub async fn reorg(client: &NodeClient, depth: u64) -> Result<String, String> {
-    let stopped = |error: RequestError| error.to_string();
-    let tip = client.tip().await.map_err(stopped)?;
+    let fork = client.query(move |state| Fork::find(state.ledger(), depth)).await.map_err(stopped)??;
+
+    let node = client.clone();
+    let runtime = Handle::current();
+    let branch = spawn_blocking(move || fork.replay(&node, &runtime)).await.map_err(|error| error.to_string())??;
+
+    let switched = tokio::time::timeout(REORG_TIMEOUT, branch.replace_main_chain(client)).await;
+    let description = switched.map_err(|_| "the node did not switch to the new branch: its own grows faster".to_owned())??;
+
+    if !client.confirm_stored().await.map_err(stopped)? {
+        return Err(format!("{description}, but the node cannot store it: see the problems in its status"));
+    }
+    Ok(description)
+}
+
+fn stopped(error: RequestError) -> String {
+    error.to_string()
+}
+
+/// How to get the ledger on which the branch begins. A node keeps the states of only some blocks, and of very few after a restart.
+struct Fork {
+    /// Ends with the last block up to the fork whose state is kept.
+    base: Ledger,
+    /// The blocks from there to the fork.
+    blocks: Vec<BlockId>,
+    miner: AccountId,
+}
+
+impl Fork {
+    fn find(ledger: &Ledger, depth: u64) -> Result<Self, String> {
+        let height = fork_height(ledger, depth)?;
+        let base = (0..=height).rev().find_map(|height| ledger.truncated(height)).ok_or_else(dropped_blocks)?;
+        let blocks = (base.tip().height + 1..=height).filter_map(|height| ledger.at_height(height)).collect();
+        Ok(Self { base, blocks, miner: new_miner(ledger.tip().id) })
+    }
+
+    /// Blocks the thread.
+    fn replay(self, client: &NodeClient, runtime: &Handle) -> Result<Branch, String> {
+        let mut ledger = self.base;
+        for id in self.blocks {
+            let block = runtime.block_on(client.block(id)).map_err(stopped)?.ok_or_else(dropped_blocks)?;
+            // The node has accepted its time before, whatever the clock shows now.
+            connect_block(&mut ledger, &block, u64::MAX);
+            if ledger.tip().id != id {
+                return Err(format!("the stored block {id} is damaged"));
+            }
+        }
+        Ok(Branch { usual_difficulty: ledger.difficulty(), ledger, miner: self.miner, blocks: Vec::new() })
+    }
+}
+
+/// The height of the last block that stays.
+fn fork_height(ledger: &Ledger, depth: u64) -> Result<u64, String> {
+    let tip = ledger.tip();
     let limit = REORG_BLOCKS.min(tip.height);
     if limit == 0 {
         return Err("the chain has no block to replace yet".to_owned());
@@ -21,41 +77,144 @@ pub async fn reorg(client: &NodeClient, depth: u64) -> Result<String, String> {
     if !(1..=limit).contains(&depth) {
         return Err(format!("the depth is {depth}: choose 1 to {limit}"));
     }
-    let needs_work = client.query(|state| state.ledger().spec().seal == SealKind::Work).await.map_err(stopped)?;
-    if !needs_work {
+    if ledger.spec().seal != SealKind::Work {
         return Err("on this chain blocks take their time: only proof of work can be done faster".to_owned());
     }
-    let fork = tip.height - depth;
-    let final_block = client.query(|state| state.ledger().final_block()).await.map_err(stopped)?;
-    if let Some(block) = final_block.filter(|block| block.height > fork) {
-        return Err(format!("block {} is final, so only the blocks after it can be replaced", block.height));
-    }
-    let branch = client.query(move |state| state.ledger().truncated(fork)).await.map_err(stopped)?;
-    let mut branch = branch.ok_or_else(|| format!("the node has no state at height {fork} any more: choose a smaller depth"))?;
-    // With a new miner each time, the blocks differ from the old ones, also from those of an earlier reorg.
-    let miner = KeyPair::from_seed(tip.id.0).account_id();
-    let mining = tokio::task::spawn_blocking(move || {
-        let (usual, mut blocks) = (branch.difficulty(), Vec::new());
-        // The old blocks may have a higher difficulty.
-        while branch.tip().work <= tip.work {
-            let now = clock_time().as_millis();
-            let job = branch.requested_mining_job(miner, usual, now);
-            let Some(block) = mine_block(&mut branch, &job, now) else { break };
-            blocks.push(block);
+
+    let height = tip.height - depth;
+    match ledger.final_block() {
+        Some(block) if block.height > height => {
+            Err(format!("block {} is final, so only the blocks after it can be replaced", block.height))
         }
-        blocks
-    });
-    let blocks = mining.await.map_err(|error| error.to_string())?;
-    let mut events = client.events();
-    blocks.into_iter().for_each(|block| client.add_block(block));
-    let reorganized = async {
+        _ => Ok(height),
+    }
+}
+
+fn dropped_blocks() -> String {
+    "the node has dropped the blocks that it needs to go back that far: choose a smaller depth, or mine more blocks first"
+        .to_owned()
+}
+
+/// With a new miner each time, the blocks differ from the old ones, and from those of any other reorg.
+fn new_miner(tip: BlockId) -> AccountId {
+    static REORGS: AtomicU64 = AtomicU64::new(0);
+
+    let number = REORGS.fetch_add(1, Ordering::Relaxed).to_le_bytes();
+    let mut seed = tip.0;
+    seed[..number.len()].copy_from_slice(&number);
+    KeyPair::from_seed(seed).account_id()
+}
+
+/// The blocks that are to become the main chain.
+struct Branch {
+    /// Ends with them.
+    ledger: Ledger,
+    miner: AccountId,
+    usual_difficulty: u64,
+    blocks: Vec<Arc<Block>>,
+}
+
+/// The node's main chain, which a branch has to outweigh.
+struct Rival {
+    work: u128,
+    /// The node's clock, in Unix milliseconds.
+    now: u64,
+}
+
+impl Rival {
+    /// `None` if the main chain already has the branch that begins with this block.
+    fn of(state: &State, first: Option<&Block>) -> Option<Self> {
+        let ledger = state.ledger();
+        if first.is_some_and(|block| ledger.at_height(block.header.height) == Some(block.id())) {
+            return None;
+        }
+        Some(Self { work: ledger.tip().work, now: state.clock(node_time()) })
+    }
+}
+
+impl Branch {
+    /// Stays ahead of the node's chain until the node has switched. Returns what happened, in words.
+    async fn replace_main_chain(self, client: &NodeClient) -> Result<String, String> {
+        let mut events = client.events();
+        let mut branch = self.overtake(client).await?;
         while let Some(event) = events.next().await {
-            if let Event::Reorg { depth, new_tip, .. } = event {
-                return Ok(format!("replaced {depth} blocks; the tip is {new_tip}"));
+            match event {
+                Event::Reorg { depth, new_tip, .. } if branch.blocks.iter().any(|block| block.id() == new_tip) => {
+                    return Ok(format!("replaced {depth} blocks; the tip is {new_tip}"));
+                }
+                Event::TipChanged { .. } => branch = branch.overtake(client).await?,
+                _ => {}
             }
         }
-        Err("the node has stopped".to_owned())
-    };
-    let timeout = |_| "the node did not switch to the new branch: its peers have a heavier one".to_owned();
-    tokio::time::timeout(REORG_TIMEOUT, reorganized).await.map_err(timeout)?
+        Err(stopped(RequestError::Stopped))
+    }
+
+    /// Makes the branch heavier than the node's chain, unless it is already, and submits it.
+    async fn overtake(self, client: &NodeClient) -> Result<Self, String> {
+        let first = self.blocks.first().cloned();
+        let rival = client.query(move |state| Rival::of(state, first.as_deref())).await.map_err(stopped)?;
+        let Some(rival) = rival.filter(|rival| rival.work >= self.ledger.tip().work) else { return Ok(self) };
+
+        let branch = spawn_blocking(move || self.outweigh(&rival)).await.map_err(|error| error.to_string())??;
+        // From its start, because the node may have dropped a branch that fell behind.
+        for block in &branch.blocks {
+            client.add_block(Arc::clone(block));
+        }
+        Ok(branch)
+    }
+
+    /// Blocks the thread.
+    fn outweigh(mut self, rival: &Rival) -> Result<Self, String> {
+        // The old blocks may have a higher difficulty.
+        while self.ledger.tip().work <= rival.work {
+            let job = self.ledger.requested_mining_job(self.miner, self.usual_difficulty, rival.now);
+            let Some(block) = mine_block(&mut self.ledger, &job, rival.now) else {
+                return Err(MiningError::ClockBehind.to_string());
+            };
+            self.blocks.push(block);
+        }
+        Ok(self)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use rumormill_node::chain::ChainSpec;
+    use rumormill_node::proto::{Config, Input, NodeBehavior, Output, Time};
+    use std::time::Duration;
+
+    fn chain(spec: &Arc<ChainSpec>, length: usize, miner: u8, now: Time) -> (Ledger, Vec<Arc<Block>>) {
+        let mut ledger = Ledger::new(Arc::clone(spec));
+        let mut blocks = Vec::new();
+        for _ in 0..length {
+            let job = ledger.mining_job(AccountId([miner; 32]));
+            blocks.push(mine_block(&mut ledger, &job, now.as_millis()).unwrap());
+        }
+        (ledger, blocks)
+    }
+
+    #[test]
+    fn node_keeps_the_start_of_a_branch_until_the_rest_arrives() {
+        let spec = Arc::new(ChainSpec { initial_difficulty: 1, constant_difficulty: true, ..ChainSpec::lab() });
+        let mut now = Time(spec.genesis_time * 1_000) + Duration::from_secs(1);
+        let (main, _) = chain(&spec, 2, 1, now);
+        let (branch, blocks) = chain(&spec, 3, 2, now);
+        let mut node = State::new(Config::default(), KeyPair::from_seed([3; 32]), main, 0, now);
+        let mut outputs = Vec::new();
+        node.start(now, &mut outputs);
+
+        for block in blocks {
+            // Once a second, a node drops the blocks that lead nowhere.
+            now = now + Duration::from_secs(1);
+            node.handle(now, Input::Submitted(block), &mut outputs);
+        }
+        while let Some(output) = outputs.pop() {
+            if let Output::Validate(job) = output {
+                node.handle(now, Input::Validated(Arc::new(job.run())), &mut outputs);
+            }
+        }
+
+        assert_eq!(node.ledger().tip(), branch.tip());
+    }
 }

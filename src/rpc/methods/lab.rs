@@ -22,7 +22,7 @@ pub(super) fn add(methods: &mut Registry) {
     methods.add_direct(
         "lab_reorg",
         Write,
-        "Replaces the last blocks of a node's chain by a longer branch of empty blocks.",
+        "Replaces the last blocks of a node's chain by a longer branch of empty blocks. Returns once that is stored.",
         reorg,
     );
     methods.add(

@@ -4,8 +4,8 @@ use super::Access::{Read, Write};
 use super::{Call, NoParameters, Registry, RpcError};
 use crate::rpc::limits::{MINED_BLOCKS, MINING_TIMEOUT};
 use rumormill_node::chain::AccountId;
-use rumormill_node::net::{NodeClient, node_time};
-use rumormill_node::proto::{Command, Event, Mining, State};
+use rumormill_node::net::{MiningError, NodeClient, node_time};
+use rumormill_node::proto::{Command, Mining, State};
 use rumormill_scenario::limits::{DEFAULT_FEE, MAX_TRIES};
 use rumormill_scenario::state::diagnosis::{self, Assessment};
 use rumormill_scenario::state::model::{Node, Severity, Snapshot, SyncPhase};
@@ -32,8 +32,9 @@ pub(super) fn add(methods: &mut Registry) {
     methods.add_direct(
         "mining_mine",
         Write,
-        "Mines blocks now, whether the node mines or not. Returns their ids. With block times above 5 s, refuses more than a few \
-         at once, because they would raise the difficulty.",
+        "Mines blocks now, whether the node mines or not. Returns their ids once they are stored. Calls that overlap get \
+         different blocks. With block times above 5 s, refuses more than a few at once, because they would raise the difficulty. \
+         Needs a chain with proof of work.",
         mine,
     );
 }
@@ -387,14 +388,11 @@ where
 }
 
 async fn mine_one(client: &NodeClient) -> Result<String, RpcError> {
-    let mut events = client.events();
-    client.command(Command::MineBlock);
-    while let Some(event) = events.next().await {
-        if let Event::BlockMined { id, .. } = event {
-            return Ok(id.to_string());
-        }
+    match client.mine_block().await {
+        Ok(id) => Ok(id.to_string()),
+        Err(MiningError::Stopped) => Err(RpcError::NodeDown("the node".to_owned())),
+        Err(error) => Err(RpcError::Rejected(error.to_string())),
     }
-    Err(RpcError::NodeDown("the node".to_owned()))
 }
 
 #[cfg(test)]

@@ -3,8 +3,7 @@ use super::*;
 use crate::session::{LiveRun, RunClock};
 use rumormill_node::Node;
 use rumormill_node::chain::ChainSpec;
-use rumormill_node::net::NodeClient;
-use rumormill_node::net::open_files;
+use rumormill_node::net::{NodeBuilder, NodeClient, open_files};
 use rumormill_node::proto::{Command, Config, Event, Failure, Sync};
 use rumormill_scenario::state::RunInfo;
 use rumormill_scenario::system_time;
@@ -14,6 +13,7 @@ use tempfile::TempDir;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
 
+mod mining;
 mod protocol;
 
 const TIMEOUT: Duration = Duration::from_secs(60);
@@ -36,11 +36,14 @@ impl Server {
     }
 
     async fn start_on(spec: ChainSpec, config: Config) -> Self {
+        Self::start_by(Node::builder(ChainSpec { initial_difficulty: 10, ..spec }).config(config)).await
+    }
+
+    async fn start_by(builder: NodeBuilder) -> Self {
         open_files::raise(open_files::USUAL);
         let run = RunInfo { nodes: vec!["alice".to_owned()], start: system_time(), speed_percent: 100, ..RunInfo::default() };
         let run = LiveRun::start(run, RunClock::default(), true).unwrap();
-        let spec = ChainSpec { initial_difficulty: 10, ..spec };
-        let builder = Node::builder(spec).config(config).listen(([127, 0, 0, 1], 0)).event_sink(0, run.sink());
+        let builder = builder.listen(([127, 0, 0, 1], 0)).event_sink(0, run.sink());
         let node = builder.spawn().await.unwrap();
         let (nodes, directory) = (NodeClients::default(), tempfile::tempdir().unwrap());
         nodes.insert(0, NodeClient::clone(&node));

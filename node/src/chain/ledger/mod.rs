@@ -380,6 +380,11 @@ impl Ledger {
         validation::next_difficulty(&self.tree, &self.spec, self.main.last(), 0, &self.spec.first_stream())
     }
 
+    /// The earliest valid time of the next block, in Unix milliseconds.
+    pub(crate) fn earliest_time(&self) -> u64 {
+        self.tree.median_time(self.main.last()).saturating_add(1)
+    }
+
     fn requests(&self) -> Requests<'_> {
         Requests::new(&self.tree, &self.spec, self.main.last())
     }

@@ -1,7 +1,9 @@
 //! The node's task: passes inputs to the state machine and executes its outputs.
 //!
 //! It is the only owner of the state machine, so that needs no lock. `tasks` has the tasks that it spawns, and `shutdown` ends them.
+//! `replies` answers the requests that wait for the miner or the store.
 
+mod replies;
 mod shutdown;
 mod tasks;
 
@@ -33,8 +35,9 @@ use crate::proto::{
 use crate::shared_sort::SharedSort;
 use crate::util::LogThrottle;
 use crate::wire::{Message, compress, encode};
+use replies::{BlockCaller, MiningReply};
 use std::cell::LazyCell;
-use std::collections::HashMap;
+use std::collections::{HashMap, VecDeque};
 use std::net::SocketAddr;
 use std::pin::Pin;
 use std::sync::Arc;
@@ -50,6 +53,8 @@ pub(super) enum Request {
     Query(Box<dyn FnOnce(&State) + Send>),
     Subscribe(Subscriber),
     AddBlock(Arc<Block>),
+    MineBlock(MiningReply),
+    ConfirmStored(oneshot::Sender<bool>),
     Block(BlockId, oneshot::Sender<Option<Arc<Block>>>),
     /// Holds [`Command::Submit`] with the transaction's id, or a command with which the node signs one.
     Submit(Command, Option<TxId>, SubmitReply),
@@ -137,6 +142,8 @@ pub(super) struct Driver {
     submissions: Vec<(Option<TxId>, SubmitReply)>,
     /// Those that the current input has accepted. They are answered when they are stored.
     accepted: Vec<(TxId, SubmitReply)>,
+    /// In the order of their requests.
+    block_callers: VecDeque<BlockCaller>,
     /// Limits warnings about nodes with another transport, which any host can cause.
     mismatch_warnings: LogThrottle,
     outputs: Vec<Output>,
@@ -171,6 +178,7 @@ impl Driver {
             pending: Pending::default(),
             submissions: Vec::new(),
             accepted: Vec::new(),
+            block_callers: VecDeque::new(),
             mismatch_warnings: LogThrottle::default(),
             outputs: Vec::new(),
             timer: Box::pin(sleep_until(Instant::now())),
@@ -308,6 +316,11 @@ impl Driver {
             Request::Command(Command::SkewClock { millis }) => self.set_skew(millis, self.skew.1),
             Request::Command(command) => self.handle(Input::Command(command)),
             Request::AddBlock(block) => self.handle(Input::Submitted(block)),
+            Request::MineBlock(reply) => self.request_block(reply),
+            Request::ConfirmStored(reply) => self.confirm_stored(Box::new(move |is_stored| {
+                // The caller may have given up.
+                let _ = reply.send(is_stored);
+            })),
             Request::Query(query) => query(self.behavior.state()),
             // The caller may have given up.
             Request::Captured(query, reply) => drop(reply.send(self.shared.capture.as_ref().map(|capture| capture.read(query)))),
@@ -382,6 +395,7 @@ impl Driver {
             match input {
                 Input::Validated(_) => pending.validations = pending.validations.saturating_sub(1),
                 Input::Resolved { .. } => pending.lookups = pending.lookups.saturating_sub(1),
+                Input::Mined(_) if self.miner.as_mut().is_some_and(|miner| !miner.receive()) => continue,
                 _ => {}
             }
             self.handle(input);
@@ -448,11 +462,12 @@ impl Driver {
         // Keeps the allocation.
         self.outputs = outputs;
         // The outputs have ended with the batch that contains them.
-        for (id, reply) in self.accepted.drain(..) {
+        for (id, reply) in std::mem::take(&mut self.accepted) {
             // The caller may have given up.
             let answer = move |is_stored| drop(reply.send(if is_stored { Ok(id) } else { Err(RequestError::Unstored(id)) }));
-            self.store.request(StoreRequest::Confirm(Box::new(answer)));
+            self.confirm_stored(Box::new(answer));
         }
+        self.answer_block_caller();
     }
 
     /// Encodes a message once and queues it for all receivers.

@@ -100,6 +100,26 @@ pub enum RequestError {
     Unstored(TxId),
 }
 
+/// Why [`NodeClient::mine_block`] failed.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[non_exhaustive]
+pub enum MiningError {
+    /// The node has stopped, or stopped before it answered.
+    #[error("the node has stopped")]
+    Stopped,
+    /// The blocks of this chain take time, not hashes.
+    #[error("only a block with proof of work can be mined on request")]
+    NoProofOfWork,
+    /// The next block would be too far in the future to be valid.
+    #[error("the node's clock is behind the chain, so no block can follow yet: correct the clock")]
+    ClockBehind,
+    /// The node has mined and relayed the block, but its store fails.
+    #[error(
+        "the node has mined the block {0}, but cannot store it, and would lose it in a crash: see the problems in its status"
+    )]
+    Unstored(BlockId),
+}
+
 /// The last blocks could not be stored when the node stopped. Everything that was stored before is intact.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("the last blocks are not stored: {0}. Everything that was stored before is intact")]
@@ -230,6 +250,21 @@ impl NodeClient {
     /// Adds a block of any branch to the chain, after its parent. The node validates and relays it.
     pub fn add_block(&self, block: Arc<Block>) {
         self.send(Request::AddBlock(block));
+    }
+
+    /// Mines a block as fast as possible, whether the node mines or not. Returns its id once it is on the main chain and in the store.
+    ///
+    /// Each call gets a block of its own, whose transactions are selected after the call. See also [`Command::MineBlock`].
+    ///
+    /// # Errors
+    /// [`MiningError`] lists the reasons.
+    pub async fn mine_block(&self) -> Result<BlockId, MiningError> {
+        self.request(Request::MineBlock).await.unwrap_or(Err(MiningError::Stopped))
+    }
+
+    /// Waits until the store has the chain as it is now. Returns false if the store fails.
+    pub async fn confirm_stored(&self) -> Result<bool, RequestError> {
+        self.request(Request::ConfirmStored).await
     }
 
     /// Returns an account's balance and nonce at the tip. Both are zero for an unknown account.

@@ -36,7 +36,7 @@ impl State {
         self.storage.store_snapshot(cx, &sync.ledger);
         sync.advance(cx);
         sync.schedule(cx, peers);
-        self.run_miner(Miner::update);
+        self.run_miner(Miner::on_new_tip);
     }
 
     /// Removes stored blocks that are too old, if the user wants to keep fewer than before.
@@ -65,7 +65,7 @@ impl State {
         self.store(connected);
 
         self.relay_new_tip(connected, &returned);
-        self.run_miner(Miner::update);
+        self.run_miner(Miner::on_new_tip);
     }
 
     fn report_new_tip(&mut self, connected: &[Arc<Block>], reorg: Option<&Reorg>, is_recent: bool) {
@@ -123,8 +123,13 @@ impl State {
         }
     }
 
+    pub(super) fn on_submitted(&mut self, block: &Arc<Block>) {
+        self.sync.last_submitted = Some(block.id());
+        self.add_own_block(block);
+    }
+
     /// Adds a block that does not come from a peer. It is validated like any other.
-    pub(super) fn add_own_block(&mut self, block: &Arc<Block>) {
+    fn add_own_block(&mut self, block: &Arc<Block>) {
         let Self { cx, peers, .. } = self;
         if cx.stopping {
             return;
@@ -132,11 +137,13 @@ impl State {
         let id = block.id();
         match self.sync.ledger.insert_header_with_id(id, &block.header, cx.clock()) {
             Ok(_) => {
-                let is_for_protocol = self.miner.is_requested(&self.sync.ledger, &block.header.parent);
-                if is_for_protocol {
+                if self.miner.is_requested(&self.sync.ledger, &block.header.parent) {
+                    self.miner.request = None;
                     self.decisions.note_mined(id);
+                } else if block.header.miner == cx.id.account() {
+                    self.miner.requested.on_found(id);
                 }
-                self.miner.note_mined(&self.sync.ledger, id, is_for_protocol);
+                self.miner.note_mined(&self.sync.ledger, id);
                 self.sync.add_body(cx, peers, None, id, block);
             }
             Err(error) => cx.warn(format!("a block of this node is invalid: {error}")),

@@ -16,6 +16,7 @@ mod protocols;
 
 pub use behavior::{BehaviorWrapper, NodeBehavior};
 
+use super::block_requests::BlockRequests;
 use super::context::Context;
 use super::discovery::Discovery;
 use super::limits::{
@@ -124,7 +125,23 @@ impl State {
     /// How many blocks, up to `count`, can be mined at once with [`Command::MineBlock`] without raising the difficulty noticeably. More at
     /// once would delay the blocks after them.
     pub fn blocks_at_once(&self, count: u32, now: Time) -> u32 {
-        self.miner.requests_at_once(&self.sync.ledger, now.as_millis().saturating_add_signed(self.cx.clock_skew), count)
+        self.miner.requests_at_once(&self.sync.ledger, self.clock(now), count)
+    }
+
+    /// What the node's own clock shows at the time `now`, in Unix milliseconds. It dates and checks blocks by that.
+    pub fn clock(&self, now: Time) -> u64 {
+        now.as_millis().saturating_add_signed(self.cx.clock_skew)
+    }
+
+    #[cfg_attr(not(feature = "tcp"), allow(dead_code, reason = "for the driver on sockets"))]
+    pub(crate) fn block_requests(&self) -> &BlockRequests {
+        &self.miner.requested
+    }
+
+    /// Whether the node keeps its changes from the store, because that has failed.
+    #[cfg_attr(not(feature = "tcp"), allow(dead_code, reason = "for the driver on sockets"))]
+    pub(crate) fn waits_for_store_retry(&self) -> bool {
+        self.storage.waits_for_retry
     }
 
     /// The address at which others can dial this node, if it is known.
@@ -273,7 +290,7 @@ impl State {
             }
             Input::Mined(block) => self.on_mined(&block),
             Input::BlockDue(time) => self.miner.on_block_due(cx, time),
-            Input::Submitted(block) => self.add_own_block(&block),
+            Input::Submitted(block) => self.on_submitted(&block),
             Input::Loaded { request, blocks } if self.sync.loading == Some(request) => self.sync.on_loaded(cx, peers, blocks),
             Input::Loaded { request, blocks } if self.payments.loading == Some(request) => {
                 let returned = self.payments.on_loaded(cx, &self.sync.ledger, mempool, blocks);

@@ -261,7 +261,8 @@ impl Synchronizer {
     /// Removes the headers and bodies of unvalidated blocks that no connected peer offers.
     pub(crate) fn prune_headers(&mut self, peers: &Peers) {
         if self.ledger.unvalidated_headers() > 0 {
-            self.ledger.prune(peers.values().filter(|peer| !peer.is_closing()).filter_map(|peer| peer.sync.best_known));
+            let offered = peers.values().filter(|peer| !peer.is_closing()).filter_map(|peer| peer.sync.best_known);
+            self.ledger.prune(offered.chain(self.last_submitted));
             self.senders.retain(|id, _| self.ledger.header(id).is_some());
         }
     }

@@ -74,6 +74,8 @@ pub(crate) struct Synchronizer {
     senders: SmallMap<BlockId, Sender>,
     /// The pending [`Output::Load`] for the ledger.
     pub(crate) loading: Option<u64>,
+    /// The block that a user has last submitted. Its branch is kept like one that a peer offers, because more may follow.
+    pub(crate) last_submitted: Option<BlockId>,
     /// When the block that is validated next may be late.
     next_check: Option<Time>,
     /// The size of the largest recent body. It limits the number of requests.
@@ -122,6 +124,7 @@ impl Synchronizer {
             refusals: SmallMap::new(),
             senders: SmallMap::new(),
             loading: None,
+            last_submitted: None,
             next_check: None,
             body_size: None,
             downloaded: 0,

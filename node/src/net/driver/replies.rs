@@ -1,0 +1,74 @@
+//! Answers the requests that have to wait for the miner or the store.
+
+use super::Driver;
+use crate::chain::limits::MAX_FUTURE_MS;
+use crate::chain::{BlockId, SealKind};
+use crate::net::MiningError;
+use crate::net::store_thread::StoreRequest;
+use crate::proto::{Command, Input};
+use tokio::sync::oneshot;
+
+pub(in crate::net) type MiningReply = oneshot::Sender<Result<BlockId, MiningError>>;
+
+/// Somebody who waits for a block on request.
+pub(super) struct BlockCaller {
+    /// The number that the state machine has given the request.
+    request: u64,
+    reply: MiningReply,
+}
+
+impl Driver {
+    pub(super) fn request_block(&mut self, reply: MiningReply) {
+        if let Err(error) = self.check_can_mine() {
+            // The caller may have given up.
+            let _ = reply.send(Err(error));
+            return;
+        }
+
+        // A block from an earlier template may lack a payment that the caller has just made.
+        if let Some(miner) = &mut self.miner {
+            miner.withdraw();
+        }
+        self.handle(Input::Command(Command::MineBlock));
+
+        let request = self.behavior.state().block_requests().latest();
+        self.block_callers.push_back(BlockCaller { request, reply });
+    }
+
+    fn check_can_mine(&self) -> Result<(), MiningError> {
+        let state = self.behavior.state();
+        if state.ledger().spec().seal != SealKind::Work {
+            return Err(MiningError::NoProofOfWork);
+        }
+        if state.ledger().earliest_time() > state.clock(self.now).saturating_add(MAX_FUTURE_MS) {
+            return Err(MiningError::ClockBehind);
+        }
+        Ok(())
+    }
+
+    /// Answers the caller whose block has just joined the main chain, once that is stored.
+    pub(super) fn answer_block_caller(&mut self) {
+        let Some(served) = self.behavior.state().block_requests().last_served() else { return };
+        let Some(caller) = self.block_callers.front() else { return };
+        if caller.request > served.number {
+            return;
+        }
+
+        let Some(BlockCaller { reply, .. }) = self.block_callers.pop_front() else { return };
+        self.confirm_stored(Box::new(move |is_stored| {
+            let result = if is_stored { Ok(served.block) } else { Err(MiningError::Unstored(served.block)) };
+            // The caller may have given up.
+            let _ = reply.send(result);
+        }));
+    }
+
+    /// Calls a function once all changes so far are stored, or with `false` if that has failed.
+    pub(super) fn confirm_stored(&self, answer: Box<dyn FnOnce(bool) + Send>) {
+        if self.behavior.state().waits_for_store_retry() {
+            // The store thread doesn't know of the changes that are held back, and may have committed all others.
+            answer(false);
+        } else {
+            self.store.request(StoreRequest::Confirm(answer));
+        }
+    }
+}

@@ -1,0 +1,68 @@
+//! Counts the blocks that users request; see [`Command::MineBlock`](super::Command::MineBlock).
+//!
+//! Requests are served in order, each by a block of its own that has joined the main chain. While a block is validated, another one with
+//! the same parent can become the tip. Its request then waits for the next block.
+
+use crate::chain::{BlockId, Ledger};
+
+#[derive(Default)]
+pub(crate) struct BlockRequests {
+    /// Those for which no block has been found.
+    waiting: u32,
+    /// The block that has been found for the oldest request, until the tip changes.
+    found: Option<BlockId>,
+    last_served: Option<ServedRequest>,
+}
+
+/// A request whose block has joined the main chain.
+#[derive(Clone, Copy)]
+pub(crate) struct ServedRequest {
+    /// Requests are counted from 1.
+    pub(crate) number: u64,
+    #[cfg_attr(not(feature = "tcp"), allow(dead_code, reason = "for the driver on sockets"))]
+    pub(crate) block: BlockId,
+}
+
+impl BlockRequests {
+    pub(super) fn add(&mut self) {
+        self.waiting = self.waiting.saturating_add(1);
+    }
+
+    /// How many blocks are still to be found.
+    pub(super) fn waiting(&self) -> u32 {
+        self.waiting
+    }
+
+    /// The number of the latest request.
+    #[cfg_attr(not(feature = "tcp"), allow(dead_code, reason = "for the driver on sockets"))]
+    pub(crate) fn latest(&self) -> u64 {
+        self.served() + u64::from(self.found.is_some()) + u64::from(self.waiting)
+    }
+
+    #[cfg_attr(not(feature = "tcp"), allow(dead_code, reason = "for the driver on sockets"))]
+    pub(crate) fn last_served(&self) -> Option<ServedRequest> {
+        self.last_served
+    }
+
+    fn served(&self) -> u64 {
+        self.last_served.map_or(0, |request| request.number)
+    }
+
+    /// The node has mined a block. Of several with the same parent, only one can join the main chain.
+    pub(super) fn on_found(&mut self, id: BlockId) {
+        if self.waiting > 0 && self.found.is_none() {
+            self.waiting -= 1;
+            self.found = Some(id);
+        }
+    }
+
+    pub(super) fn on_new_tip(&mut self, ledger: &Ledger) {
+        let Some(block) = self.found.take() else { return };
+        let has_joined = ledger.header(&block).is_some_and(|header| ledger.at_height(header.height) == Some(block));
+        if has_joined {
+            self.last_served = Some(ServedRequest { number: self.served() + 1, block });
+        } else {
+            self.add();
+        }
+    }
+}
