@@ -1,7 +1,7 @@
 //! Each problem that the dashboard reports appears in a real run, and disappears when its cause has ended.
 
 use rumormill_node::proto::{EventSink, Time};
-use rumormill_scenario::state::model::{Problem, ProblemKind, UserCommand};
+use rumormill_scenario::state::model::{Problem, ProblemKind, Severity, UserCommand};
 use rumormill_scenario::state::{RunEvent, RunInfo, RunState};
 use rumormill_scenario::{
     Backend, NodeFactory, Plan, Preset, Readers, RunListener, RunSettings, ScenarioRunner, SimulationBackend, Speed,
@@ -308,5 +308,32 @@ fn every_problem_appears_and_disappears() {
         let (_, last) = problems.last().unwrap();
         assert_eq!(is_present(last), !ends, "{current:?} at the end: {last:?}");
         kind = next(Some(current));
+    }
+}
+
+/// Without a peer whose clock differs, only the stored blocks show that the clock is wrong.
+#[test]
+fn clock_behind_the_chain_is_one_problem_from_the_start_until_it_has_caught_up() {
+    for (count, miners) in [(1, "all"), (3, "n0")] {
+        let preset = format!(
+            r#"
+            duration = "6m"
+            nodes = {{ count = {count}, mining = {{ nodes = "{miners}", block_time = "2s" }} }}
+            topology = {{ kind = "line" }}
+            timeline = [{{ at = "40s", fault = {{ clock_skew = "-5m", nodes = "all" }} }}, {{ at = "50s", fault = {{ restart = "all" }} }}]"#
+        );
+        let is_about_clock = |problem: &&Problem| problem.severity >= Severity::Warning && problem.text.contains("clock");
+
+        for (at, problems) in run(&preset, Speed::FULL) {
+            let found: Vec<_> = problems.iter().filter(is_about_clock).collect();
+            match at.as_secs() {
+                ..40 | 240.. => assert!(found.is_empty(), "at {at:?}: {found:?}"),
+                42..50 | 55..200 => {
+                    assert_eq!(found.len(), 1, "at {at:?}: {problems:?}");
+                    assert!(found[0].text.contains("clock is behind the chain"), "{found:?}");
+                }
+                _ => {}
+            }
+        }
     }
 }

@@ -220,6 +220,8 @@ impl Failure {
     pub const MINING: &str = "mining";
     /// Keeping the block time, because blocks on request have raised the difficulty.
     pub const DIFFICULTY: &str = "difficulty";
+    /// Following the chain, because its last blocks are too far ahead of the node's clock.
+    pub const CLOCK: &str = "clock";
     /// Accepting connections.
     pub const LISTENER: &str = "listener";
     /// Resolving the names of peers.

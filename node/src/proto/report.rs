@@ -1,8 +1,8 @@
-//! What a node reports of itself: its counters when somebody reads them, and a chain that has stalled.
+//! What a node reports of itself: its counters when somebody reads them, a chain that has stalled, and a clock that is behind it.
 
 use super::context::Context;
 use super::discovery::Discovery;
-use super::limits::{REPORTED_ADDRESSES, REPORTED_BLOCKS, REPORTED_TRANSFERS, STALLED, STALLED_BLOCK_TIMES};
+use super::limits::{MAINTENANCE, REPORTED_ADDRESSES, REPORTED_BLOCKS, REPORTED_TRANSFERS, STALLED, STALLED_BLOCK_TIMES};
 use super::peers::{Peer, Peers};
 use super::storage::Storage;
 use super::timers::Timer;
@@ -11,7 +11,10 @@ use crate::chain::limits::MAX_FUTURE_MS;
 use crate::chain::{Block, Ledger, Mempool, NodeId, SealKind};
 use crate::small_set::SmallSet;
 use std::sync::Arc;
-use std::time::Duration;
+use std::time::{Duration, UNIX_EPOCH};
+
+/// The end of the year 9999 in Unix milliseconds. RFC 3339 has no later dates.
+const LAST_DATE_MS: u64 = 253_402_300_799_000;
 
 pub(super) struct Report {
     /// Transactions on the main chain.
@@ -262,6 +265,27 @@ fn stall_time(ledger: &Ledger) -> (Duration, Duration) {
 pub(super) fn ahead_of_clock(cx: &Context, earliest_time: u64) -> Option<Duration> {
     let allowed = cx.clock().saturating_add(MAX_FUTURE_MS);
     (earliest_time > allowed).then(|| Duration::from_millis(earliest_time - cx.clock()))
+}
+
+/// Reports a failure while the node's own last blocks would be too far in the future for it to accept them. Returns whether they are.
+///
+/// That begins only at a start, or when the clock is set back. From then on, it has to be checked once a second.
+pub(super) fn check_clock(cx: &mut Context, ledger: &Ledger) -> bool {
+    // Blocks on request can be dated after the tip.
+    let latest = ledger.tip().time.max(ledger.earliest_time());
+    if ahead_of_clock(cx, latest).is_none() {
+        cx.report(Failure::CLOCK.into(), None);
+        return false;
+    }
+
+    // Unlike the difference, the date stays the same, so there is only one warning.
+    let date = humantime::format_rfc3339_seconds(UNIX_EPOCH + Duration::from_millis(latest.min(LAST_DATE_MS)));
+    let error = format!(
+        "the clock is behind the chain, which has reached {date}. Correct the clock: new blocks may not be valid before then"
+    );
+    cx.report(Failure::CLOCK.into(), Some(error));
+    cx.set_timer(MAINTENANCE, Timer::Maintenance);
+    true
 }
 
 /// Balance of a node's account at the tip.

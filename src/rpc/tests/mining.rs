@@ -117,6 +117,30 @@ async fn chain_without_proof_of_work_refuses_blocks_on_request() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn clock_behind_the_chain_is_a_problem_until_it_is_corrected() {
+    let server = Server::start_on(easy_chain(), Config::default()).await;
+    let client = server.client().await;
+    mine(&client, 3).await;
+    readiness(&server, 200).await;
+
+    server.node.command(Command::SkewClock { millis: -3_600_000 });
+    let reason = readiness(&server, 503).await;
+    let status: NodeStatus = client.call("node_status", json!({})).await.unwrap();
+    assert!(!status.healthy, "{status:?}");
+    let mining = try_to_mine(&client, 1).await.unwrap_err();
+    let replacing = reorg(&client, 1).await.unwrap_err();
+    for text in [&reason, &status.problems[0], &mining, &replacing] {
+        assert!(text.contains("clock is behind the chain"), "{text}");
+    }
+
+    server.node.command(Command::SkewClock { millis: 0 });
+    readiness(&server, 200).await;
+    mine(&client, 1).await;
+    assert_eq!(server.node.tip().await.unwrap().height, 4, "the refused request has left no block");
+    server.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn reorg_works_after_a_kill() {
     // The longer chain has a snapshot, and has dropped the blocks before it.
     for (rounds, keep_blocks) in [(1, None), (5, Some(64))] {

@@ -3,6 +3,7 @@
 use super::{Miner, State};
 use crate::chain::NodeId;
 use crate::proto::payments::Origin;
+use crate::proto::report::check_clock;
 use crate::proto::{BanReason, Command, Decision, DisconnectReason, Event, Failure};
 
 impl State {
@@ -62,6 +63,7 @@ impl State {
             Command::Read(counters) => self.report_counters(counters),
             Command::SkewClock { millis } => {
                 cx.clock_skew = millis;
+                check_clock(cx, &self.sync.ledger);
                 // The miner's template has the old time.
                 self.run_miner(Miner::update);
             }

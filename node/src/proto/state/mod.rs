@@ -27,7 +27,7 @@ use super::payments::Payments;
 use super::peers::Peers;
 use super::protocols::Protocols;
 use super::relay::Relay;
-use super::report::{Report, list_addresses, report_next_block, set_report_timer};
+use super::report::{Report, check_clock, list_addresses, report_next_block, set_report_timer};
 use super::storage::Storage;
 use super::sync::Synchronizer;
 use super::timers::Timer;
@@ -399,6 +399,9 @@ impl State {
         self.note_others();
         let Self { cx, peers, .. } = self;
         self.maintained = cx.now;
+        if cx.failures.contains_key(Failure::CLOCK) {
+            check_clock(cx, &self.sync.ledger);
+        }
         peers.update_health();
         if peers.has_scarce_slots() {
             peers.evict_idle(cx);
@@ -470,6 +473,10 @@ impl NodeBehavior for State {
             state.sync.advance(&mut state.cx);
             state.sync.report(&mut state.cx, &state.peers);
             state.protocols.start(&mut state.cx, &mut state.peers, &state.sync.ledger);
+            if check_clock(&mut state.cx, &state.sync.ledger) {
+                // Otherwise the node would look ready until its counters are first read.
+                state.report_counters(Counters::Traffic);
+            }
         });
     }
 

@@ -83,7 +83,9 @@ fn miner_waits_until_the_clock_reaches_the_chain() {
     assert!(net.count(|event| matches!(event, Event::ChainStalled { ahead: Some(_), .. })) > 0);
     net.sim.run_for(300 * SECOND);
     assert!(height(&net) > before + 5);
-    assert_eq!(net.count(|event| matches!(event, Event::Warning { .. })), 0);
+    assert_eq!(net.count(|event| matches!(event, Event::Warning { text } if text.starts_with("the clock is behind"))), 1);
+    assert_eq!(net.count(|event| matches!(event, Event::Warning { text } if text.starts_with("resolved: the clock"))), 1);
+    assert_eq!(net.count(|event| matches!(event, Event::Warning { .. })), 2);
 }
 
 /// With a block time above 5 s, the rules do not allow dates that keep the difficulty.

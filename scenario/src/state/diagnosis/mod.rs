@@ -19,6 +19,7 @@ use std::time::Duration;
 
 mod agreement;
 mod assessment;
+mod clock;
 mod complaints;
 mod condition;
 mod fork;
@@ -74,6 +75,7 @@ pub fn diagnose(snapshot: &Snapshot) -> Vec<Problem> {
         disagreement(snapshot, &mut problems);
     }
     sync::syncing(snapshot, &mut problems);
+    clock::behind_chain(snapshot, &mut problems);
     overload(snapshot, &mut problems);
     paused(snapshot, &mut problems);
     sync::lagging(snapshot, &partitions, &mut problems);
@@ -351,6 +353,9 @@ fn no_miner(snapshot: &Snapshot, problems: &mut Vec<Problem>) {
 /// No node has had a new block for much longer than the block time.
 fn chain_stalled(snapshot: &Snapshot, problems: &mut Vec<Problem>) {
     let running: Vec<_> = snapshot.nodes.iter().filter(|node| node.is_running()).collect();
+    if running.iter().all(|node| clock::clock_failure(node).is_some()) {
+        return; // Reported by `behind_chain`.
+    }
     let stalls: Option<Vec<_>> = running.iter().map(|node| node.stall.filter(|_| node.state == NodeState::Ok)).collect();
     let Some((stall, since)) =
         stalls.and_then(|stalls| Some((*stalls.first()?, running.iter().map(|node| node.tip_since).max()?)))

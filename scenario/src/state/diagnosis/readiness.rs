@@ -2,13 +2,14 @@
 
 use super::{behind, explain_obstacle, report, time_since};
 use crate::state::model::{Node, NodeState, Problem, ProblemKind, Severity, Snapshot, Subject, SyncStatus};
+use rumormill_node::proto::Failure;
 use rumormill_node::small_map::SmallMap;
 use std::time::Duration;
 
 /// Time for which a warning is shown.
 const RECENT: Duration = Duration::from_secs(300);
-/// The failure with which a node loses its new blocks when it stops.
-const STORE: &str = "store";
+/// With these failures, a node loses its new blocks when it stops, or may not get any.
+const DISABLING: [&str; 2] = [Failure::STORE, Failure::CLOCK];
 
 /// The RPC server is on another port than usual.
 pub const RPC_PORT: &str = "rpc-port";
@@ -62,14 +63,15 @@ fn incomplete(snapshot: &Snapshot, node: &Node) -> Option<String> {
 /// Why the nodes cannot be relied on, if that is so.
 pub fn unready(snapshot: &Snapshot) -> Option<String> {
     snapshot.nodes.iter().find_map(|node| {
-        let failure = node.failures.iter().find(|(part, _)| part == STORE);
+        let failure = node.failures.iter().find(|(part, _)| DISABLING.contains(&part.as_str()));
         incomplete(snapshot, node).or_else(|| failure.map(|(_, error)| format!("{}: {error}", node.name)))
     })
 }
 
 pub(super) fn failures(snapshot: &Snapshot, problems: &mut Vec<Problem>) {
     for node in snapshot.nodes.iter().filter(|node| node.is_running()) {
-        for (part, error) in &node.failures {
+        // `behind_chain` reports the clock.
+        for (part, error) in node.failures.iter().filter(|(part, _)| part != Failure::CLOCK) {
             let (kind, text) = (ProblemKind::Failure(part.clone()), format!("{}: {error}", node.name));
             let severity = if HARMLESS.contains(&part.as_str()) { Severity::Notice } else { Severity::Warning };
             report(problems, kind, severity, Subject::Node(node.index), text);
@@ -100,7 +102,7 @@ mod tests {
     use crate::state::diagnosis::{diagnose, health};
     use crate::state::model::{Clock, Peer, Sync, SyncPhase};
     use crate::testing::run::{Run, id};
-    use rumormill_node::proto::{Direction, Failure};
+    use rumormill_node::proto::Direction;
 
     const NOW: u64 = 1_000;
 

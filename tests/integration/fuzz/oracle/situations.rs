@@ -81,7 +81,7 @@ impl Situation {
             Self::DeadSource => &[Alone],
             Self::PrunedSource => &[Stalled],
             Self::SlowClock | Self::ConflictingFinality => &[CannotFollow, RefusedChain],
-            Self::FastClock => &[Clock, ClockOffset, RefusedChain, Ready],
+            Self::FastClock => &[Clock, ClockOffset, ClockBehindChain, RefusedChain, Ready],
             Self::LowerReorg => &[Fork, LowerPeerHeight],
             Self::CrashLoop => &[Restarts],
             Self::PaymentFlood => &[Payment, NextBlock],

@@ -3,7 +3,7 @@
 use super::super::scenario::Scenario;
 use super::overheard::Overheard;
 use super::wiretap::Tape;
-use rumormill_node::chain::{Ledger, NodeId};
+use rumormill_node::chain::{AccountId, Ledger, NodeId};
 use rumormill_node::proto::{State, Time};
 use rumormill_node::sim::Simulation;
 use std::collections::{BTreeMap, BTreeSet};
@@ -19,6 +19,8 @@ pub(super) enum Fact {
     Paused(u32),
     Alone(u32),
     DiskFull(u32),
+    /// Its tip, or the median time of its last blocks, is too far ahead of its own clock.
+    ChainIsAhead(u32),
     /// It has verified headers with more work than its tip.
     KnowsBetterChain(u32),
     /// They are peers, both run, and no fault affects their link.
@@ -116,7 +118,9 @@ impl Truth<'_> {
         let ledger = node.ledger();
         let peers = self.peers(index);
         let skew = self.tape(index).run.clock_skew_ms;
+        let clock = self.now().as_millis() as i64 + skew;
         let mut facts = vec![
+            (Fact::ChainIsAhead(index), chain_time(ledger) as i64 - clock > CLOCK_LIMIT_MS),
             (Fact::Paused(index), self.applied.paused.contains(&index)),
             (Fact::Alone(index), peers.is_empty()),
             (Fact::DiskFull(index), self.applied.full_disks.contains(&index)),
@@ -125,7 +129,7 @@ impl Truth<'_> {
 
         for (peer, other) in self.running().filter(|(peer, _)| *peer != index) {
             let tip = other.ledger().tip();
-            let lead = latest_missing_time(ledger, other.ledger()) as i64 - (self.now().as_millis() as i64 + skew);
+            let lead = latest_missing_time(ledger, other.ledger()) as i64 - clock;
             let offset = self.tape(peer).run.clock_skew_ms - skew;
             facts.extend([
                 (Fact::InTouch(index, peer), peers.contains(&peer) && self.is_undisturbed(index, peer)),
@@ -147,6 +151,11 @@ impl Truth<'_> {
 
 fn lacks_final_block(own: &Ledger, other: &Ledger) -> bool {
     own.final_block().is_some_and(|block| last_common_height(own, other) < block.height.min(other.tip().height))
+}
+
+/// The time of the tip, or the earliest one of the next block if that is later.
+fn chain_time(ledger: &Ledger) -> u64 {
+    ledger.tip().time.max(ledger.mining_job(AccountId::default()).earliest_time)
 }
 
 /// The latest time of a block that only the other ledger's main chain has. That need not be the time of its tip.

@@ -2,7 +2,7 @@
 
 use super::super::truth::Fact;
 use super::super::views::Viewer;
-use super::problems::STORE_RETRY;
+use super::problems::{CLOCK_CHECK, STORE_RETRY};
 use super::{Claim, Examination, NEWS};
 use rumormill_scenario::state::diagnosis::Condition;
 use rumormill_scenario::state::model::{Known, Node};
@@ -48,7 +48,11 @@ fn is_true(exam: &Examination<'_>, index: u32, shown: &Node, condition: Conditio
         Condition::Eclipsed => !peers.is_empty() && peers.iter().all(is_hostile),
         Condition::Alone | Condition::First => peers.is_empty(),
         Condition::Starting => peers.is_empty() && uptime < NEWS,
-        Condition::Failing => truth.held_within(Fact::DiskFull(index), STORE_RETRY) || shown.sync.target > shown.height,
+        Condition::Failing => {
+            truth.held_within(Fact::DiskFull(index), STORE_RETRY)
+                || truth.held_within(Fact::ChainIsAhead(index), CLOCK_CHECK)
+                || shown.sync.target > shown.height
+        }
         Condition::Behind => truth.holds(Fact::KnowsBetterChain(index)) || others().any(is_below),
         Condition::Branch(_) => {
             truth.running().any(|(_, other)| other.ledger().tip().id != real.ledger().tip().id) && !peers.is_empty()

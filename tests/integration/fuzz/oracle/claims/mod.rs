@@ -106,6 +106,7 @@ pub(super) enum Claim {
     DroppingLink,
     BanAsCause,
     ClockOffset,
+    ClockBehindChain,
 }
 
 impl Claim {

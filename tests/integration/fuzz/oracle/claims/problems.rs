@@ -9,6 +9,8 @@ use std::time::Duration;
 
 /// A node retries a failed write after five seconds, and saving its addresses after ten.
 pub(super) const STORE_RETRY: Duration = Duration::from_secs(10).saturating_add(SAMPLE);
+/// A node looks at a wrong clock once a second, and is read as often.
+pub(super) const CLOCK_CHECK: Duration = SAMPLE.saturating_mul(3);
 /// A chain has stalled after this many block times.
 const STALLED_BLOCKS: u64 = 12;
 /// A missing miner is reported after this time without a block.
@@ -62,6 +64,7 @@ fn node_has_cause(exam: &Examination<'_>, problem: &Problem, shown: u32) -> Opti
         (ProblemKind::NoPeers, _) => truth.holds(Fact::Alone(index)),
         (ProblemKind::Lagging, _) => truth.holds(Fact::KnowsBetterChain(index)) || (0..truth.scenario.nodes).any(is_higher),
         (ProblemKind::Failure(part), _) if part == Failure::SYNC => truth.scenario.situation == Situation::PrunedSource,
+        (ProblemKind::Failure(part), _) if part == Failure::CLOCK => truth.held_within(Fact::ChainIsAhead(index), CLOCK_CHECK),
         (ProblemKind::Failure(_) | ProblemKind::Unstored, _) => truth.held_within(Fact::DiskFull(index), STORE_RETRY),
         (ProblemKind::ClockDiffers, Some(peer)) => truth.held_within(Fact::ClocksDiffer(index, peer), NEWS),
         (ProblemKind::PeerNotFollowed, Some(peer)) => {
@@ -106,6 +109,14 @@ pub(super) fn faults_are_shown(exam: &mut Examination<'_>, Subject { index, show
     if truth.has_held_for(Fact::DiskFull(index), 2 * SAMPLE) && has_new_block && uptime > SAMPLE {
         let is_shown = exam.has_problem(&ProblemKind::Failure(Failure::STORE.to_owned()), shown);
         exam.expect(Claim::FaultShown, is_shown, || format!("n{index} can't store a block, and has no problem"));
+    }
+
+    if truth.has_held_for(Fact::ChainIsAhead(index), CLOCK_CHECK) && uptime > SAMPLE {
+        let kind = ProblemKind::Failure(Failure::CLOCK.to_owned());
+        let is_shown = exam.view.snapshot.problems.iter().any(|problem| problem.kind == kind);
+        exam.expect(Claim::ClockBehindChain, is_shown, || {
+            format!("the chain of n{index} is ahead of its clock, without a problem")
+        });
     }
 
     let limit = Duration::from_millis(STALLED_BLOCKS * real.ledger().spec().block_time_ms).max(NO_BLOCK) + SAMPLE;

@@ -173,7 +173,9 @@ fn refused_chains(exam: &mut Examination<'_>, subject: Subject<'_>) {
 /// `/ready` follows the status, and neither claims nor a minority of peers can change it.
 fn readiness(exam: &mut Examination<'_>, Subject { index, shown, real }: Subject<'_>) {
     let truth = exam.truth;
-    if exam.view.viewer != Viewer::Cluster && !truth.held_within(Fact::DiskFull(index), CATCHING_UP) {
+    let may_fail =
+        [Fact::DiskFull(index), Fact::ChainIsAhead(index)].into_iter().any(|fact| truth.held_within(fact, CATCHING_UP));
+    if exam.view.viewer != Viewer::Cluster && !may_fail {
         let is_ready = shown.sync_status() == SyncStatus::InSync || shown.sync_status() == SyncStatus::Alone && shown.is_first;
         exam.expect_eq(Claim::Ready, index, "ready as", unready(&exam.view.snapshot).is_none(), is_ready);
     }
