@@ -1,6 +1,6 @@
 //! Commands for running nodes: status, the RPC server of a cluster, and recordings of single nodes.
 
-use crate::common::background::{Background, mine, program, start, wait_for, with_client};
+use crate::common::background::{Background, mine, output_of, program, result_when, start, start_in, wait_for, with_client};
 use crate::common::{Known, TIMEOUT, TestNodes, rumormill, run};
 use std::io::{BufRead, BufReader};
 use std::net::TcpListener;
@@ -165,4 +165,31 @@ fn node_that_cannot_write_the_files_of_its_server_writes_them_later() {
     std::fs::remove_dir(obstacle).unwrap();
     nodes.wait("its end", |known| has_warned(&known[0], "resolved: cannot write the address"));
     mine(home.path(), 1);
+}
+
+#[test]
+fn cluster_that_cannot_write_the_files_of_its_server_writes_them_later() {
+    for server in [&[][..], &["--rpc"]] {
+        let home = tempfile::tempdir().unwrap();
+        let home = home.path();
+        let arguments = ["cluster", "hello", "--data-dir", "lab"];
+        let first_run = start_in(home, &arguments.join(" "));
+        output_of(home, "status lab --wait");
+        drop(first_run);
+        let address = home.join("lab/rpc-address");
+        std::fs::remove_file(&address).unwrap();
+
+        // Like a full disk, this lets no new address be written.
+        let obstacle = home.join("lab/rpc-address.new");
+        std::fs::create_dir(&obstacle).unwrap();
+        let mut command = program(home);
+        command.current_dir(home).args(arguments).arg("--headless").args(server);
+        let mut cluster = Background(command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::piped()).spawn().unwrap());
+        let mut errors = BufReader::new(cluster.0.stderr.take().unwrap()).lines().map(Result::unwrap);
+        let warning = errors.find(|line| line.contains("RPC server")).unwrap();
+        assert!(warning.starts_with("warning: cannot write the address"), "{warning}");
+
+        std::fs::remove_dir(obstacle).unwrap();
+        result_when(home, "node_list --node lab", |_| address.exists());
+    }
 }

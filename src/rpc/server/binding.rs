@@ -47,14 +47,18 @@ impl Binding {
         Self { node, directory: Mutex::new(Some(directory)), retry, wanted, can_move, moves, context }
     }
 
-    /// Tells other programs where the server is. If that fails, as on a full disk, it is a failure until a later call succeeds.
-    pub(super) fn publish(&self, address: SocketAddr) {
-        let Some(result) = lock(&self.directory).as_mut().map(|directory| directory.publish(address, self.node)) else { return };
+    /// Tells other programs where the server is. If that fails, as on a full disk, it is a failure until a later call succeeds. Returns
+    /// the error, which it has reported.
+    pub(super) fn publish(&self, address: SocketAddr) -> Option<String> {
+        let result = lock(&self.directory).as_mut()?.publish(address, self.node);
         let error = result.err().map(|error| CliError::rpc_files(error).to_string());
+
         let retry = error.is_some().then(|| Instant::now() + PUBLISH_RETRY);
-        if std::mem::replace(&mut *lock(&self.retry), retry).is_some() != retry.is_some() {
-            self.context.report(FAILURE, error);
+        let has_failed_before = std::mem::replace(&mut *lock(&self.retry), retry).is_some();
+        if has_failed_before != error.is_some() {
+            self.context.report(FAILURE, error.clone());
         }
+        error
     }
 
     /// Names the directories that have the address, so that a client can tell if stale or copied files have led it here.

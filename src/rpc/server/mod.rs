@@ -17,6 +17,7 @@ pub use json_rpc::{Caller, answer};
 use super::limits::{ACCEPT_RETRY, BODY, HEADERS, REQUEST_BYTES};
 use super::methods::Methods;
 use super::{Context, RpcDirectory, TOKEN_VARIABLE, token_variable};
+use crate::output::write_stderr;
 use access::{Response, Rules, allow_origin, response};
 use binding::{Binding, MOVE};
 use connections::{ConnectionSlot, Connections, most_connections};
@@ -54,8 +55,8 @@ pub struct RpcServer {
 impl RpcServer {
     /// Starts a server in the current runtime, and writes its address to `directory`.
     ///
-    /// `node` is the address of the node, if there is a single one. Its server also starts if the files cannot be written, as on a
-    /// full disk. The node reports that, and the server writes them once it can.
+    /// `node` is the address of the node, if there is a single one. The server also starts if the files cannot be written, as on a full
+    /// disk. It reports that, and writes them once it can.
     pub fn start(
         listener: TcpListener,
         node: Option<SocketAddr>,
@@ -64,12 +65,16 @@ impl RpcServer {
     ) -> io::Result<Self> {
         let address = listener.local_addr()?;
         let is_cluster = context.commands.is_some();
-        let token = if is_cluster { directory.publish(address, node)? } else { directory.choose_token()? };
+        let token = directory.choose_token()?;
         let context = Arc::new(context);
         let binding = Arc::new(Binding::new(node, directory, Arc::clone(&context)));
-        if !is_cluster {
-            binding.publish(address);
+        if let Some(error) = binding.publish(address)
+            && is_cluster
+        {
+            // A cluster without a dashboard doesn't print its own log.
+            write_stderr(format_args!("warning: {error}. Commands may not find the cluster until that works"));
         }
+
         let (stop, stopped) = watch::channel(false);
         let service = Service {
             context: Arc::clone(&context),
@@ -125,21 +130,23 @@ async fn serve(mut listener: TcpListener, service: Arc<Service>) {
     let mut failure = Failure::new(Arc::clone(&service.context));
     loop {
         let accepted = tokio::select! {
-            accepted = listener.accept() => accepted,
-            () = stopped(&mut stop) => return,
-            () = service.binding.moves.notified() => {
-                match service.binding.move_from(&listener).await {
-                    Ok(moved) => listener = moved,
-                    Err(error) => failure.begin(format!("the RPC server cannot leave its port to another node: {error}")),
-                }
-                continue;
-            }
-            () = service.binding.retry_due() => {
-                listener.local_addr().into_iter().for_each(|address| service.binding.publish(address));
-                continue;
-            }
-            () = failure.is_over() => continue,
-        };
+                    accepted = listener.accept() => accepted,
+                    () = stopped(&mut stop) => return,
+                    () = service.binding.moves.notified() => {
+                        match service.binding.move_from(&listener).await {
+                            Ok(moved) => listener = moved,
+                            Err(error) => failure.begin(format!("the RPC server cannot leave its port to another node: {error}")),
+                        }
+                        continue;
+                    }
+                    () = service.binding.retry_due() => {
+                        if let Ok(address) = listener.local_addr() {
+         service.binding.publish(address);
+        }
+                        continue;
+                    }
+                    () = failure.is_over() => continue,
+                };
         let stream = match accepted {
             Ok((stream, _)) => stream,
             // The client closed the connection before it was accepted, as macOS reports it.
