@@ -169,6 +169,24 @@ fn examples_in_the_help_are_whole_commands_at_80_columns() {
 }
 
 #[test]
+fn example_of_each_rpc_method_can_be_pasted() {
+    let output = |words: &[&str]| {
+        let mut command = rumormill();
+        command.arg("rpc").args(words).env("COLUMNS", "80");
+        run(command).1
+    };
+
+    let mut commands = Vec::new();
+    for method in output(&[]).lines().filter_map(|line| line.split(' ').next()) {
+        let page = output(&[method, "--help"]);
+        let [example] = examples(&page)[..] else { panic!("{page}") };
+        assert!(Arguments::try_parse_from(shell_words::split(example).unwrap()).is_ok(), "{example}");
+        commands.push((method.to_owned(), example.to_owned()));
+    }
+    assert_all_can_be_pasted(&commands, 40);
+}
+
+#[test]
 fn commands_that_the_program_puts_together_are_quoted() {
     let directory = tempfile::tempdir().unwrap();
     let output = |words: &[&str]| {

@@ -115,6 +115,25 @@ fn rpc_lists_the_methods_and_fails_with_1() {
 }
 
 #[test]
+fn rpc_explains_a_method_without_a_node() {
+    let home = tempfile::tempdir().unwrap();
+    let home = home.path();
+    for line in ["rpc mining_mine --help", "rpc -h mining_mine", "rpc mining_mine blocks=2 --node 1 --help"] {
+        let page = output_of(home, line);
+        for words in ["Mines blocks now", "raise_difficulty=BOOLEAN", "Number of blocks", "rumormill rpc mining_mine blocks=3\n"]
+        {
+            assert!(page.contains(words), "{line}: {page}");
+        }
+    }
+    assert_eq!(output_of(home, "rpc --help"), output_of(home, "help rpc"));
+
+    for (name, advice) in [("mining_min", "did you mean `mining_mine`?"), ("x", "`rumormill rpc` lists")] {
+        let (code, output, errors) = run_in(home, &format!("rpc {name} --help"));
+        assert!(code == Some(2) && output.is_empty() && errors.contains(advice), "{name}: {errors}");
+    }
+}
+
+#[test]
 fn status_waits_for_the_end_of_a_download() {
     let home = tempfile::tempdir().unwrap();
     let home = home.path();

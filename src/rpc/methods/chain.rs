@@ -2,6 +2,7 @@
 
 use super::Access::{Read, Write};
 use super::{Call, NoParameters, Registry, RpcError, nonces, payments};
+use crate::rpc::examples;
 use crate::rpc::limits::{ENTRIES, SEARCHED_BLOCKS};
 use rumormill_node::chain::{AccountId, Block, BlockId, ChainSpec, Header, Payment, Signature, Tip, Transaction, Transfer, TxId};
 use rumormill_node::net::NodeClient;
@@ -129,6 +130,7 @@ impl<'de> Deserialize<'de> for HeightOrId {
 #[serde(deny_unknown_fields)]
 struct BlockQuery {
     /// The height of a block on the main chain, or the id of any block.
+    #[schemars(extend("examples" = [1]))]
     block: HeightOrId,
 }
 
@@ -150,8 +152,10 @@ async fn block(call: Call<BlockQuery>) -> Result<Option<BlockInfo>, RpcError> {
 #[serde(deny_unknown_fields)]
 struct HeaderRange {
     /// Height of the first header.
+    #[schemars(extend("examples" = [1]))]
     from: u64,
     /// Number of headers, up to 1,000, which is the default.
+    #[schemars(extend("examples" = [10]))]
     count: Option<usize>,
 }
 
@@ -170,7 +174,7 @@ async fn headers(call: Call<HeaderRange>) -> Result<Vec<HeaderInfo>, RpcError> {
 #[serde(deny_unknown_fields)]
 pub(super) struct AccountQuery {
     /// 64 hexadecimal digits.
-    #[schemars(with = "String")]
+    #[schemars(with = "String", extend("examples" = [examples::ID]))]
     pub(super) account: AccountId,
 }
 
@@ -216,7 +220,7 @@ async fn account(call: Call<AccountQuery>) -> Result<AccountInfo, RpcError> {
 #[serde(deny_unknown_fields)]
 pub(super) struct TransactionQuery {
     /// The id of a transaction, 64 hexadecimal digits.
-    #[schemars(with = "String")]
+    #[schemars(with = "String", extend("examples" = [examples::ID]))]
     pub(super) id: TxId,
 }
 
@@ -293,7 +297,7 @@ impl<'a> Blocks<'a> {
 #[serde(deny_unknown_fields)]
 struct HistoryQuery {
     /// 64 hexadecimal digits.
-    #[schemars(with = "String")]
+    #[schemars(with = "String", extend("examples" = [examples::ID]))]
     account: AccountId,
     /// Reads only blocks below this height: the `next` of the previous result.
     before: Option<u64>,
@@ -443,19 +447,22 @@ async fn pending(call: Call<NoParameters>) -> Result<Vec<TransferInfo>, RpcError
 #[serde(deny_unknown_fields)]
 struct SignedTransfer {
     /// The account of the sender, 64 hexadecimal digits.
-    #[schemars(with = "String")]
+    #[schemars(with = "String", extend("examples" = [examples::ID]))]
     from: AccountId,
     /// The account of the recipient.
-    #[schemars(with = "String")]
+    #[schemars(with = "String", extend("examples" = [examples::OTHER_ID]))]
     to: AccountId,
     /// In hundredths of a coin.
+    #[schemars(extend("examples" = [250]))]
     amount: u64,
     /// What the miner gets, in hundredths of a coin.
+    #[schemars(extend("examples" = [1]))]
     fee: u64,
     /// `next_nonce` of the sender.
+    #[schemars(extend("examples" = [0]))]
     nonce: u64,
     /// The Ed25519 signature of the bytes that `docs/internals/protocol.md` describes, 128 hexadecimal digits.
-    #[schemars(with = "String")]
+    #[schemars(with = "String", extend("examples" = [examples::signature()]))]
     signature: Signature,
     /// Refuses the transaction unless it has the sender's `next_nonce`, so that it replaces no other one. Otherwise a higher fee does.
     #[serde(default)]

@@ -43,6 +43,7 @@ struct Filter {
 #[expect(dead_code, reason = "only described here")]
 struct Subscription {
     /// The result of `events_subscribe`.
+    #[schemars(extend("examples" = [1]))]
     subscription: u64,
 }
 

@@ -93,12 +93,16 @@ async fn faults(call: Call<NoParameters>) -> Result<Vec<FaultInfo>, RpcError> {
 #[serde(deny_unknown_fields)]
 struct LinkParameters {
     /// The name of a node.
+    #[schemars(extend("examples" = ["n0"]))]
     from: String,
     /// The name of the node at the other end. The default is all links of `from`.
+    #[schemars(extend("examples" = ["n1"]))]
     to: Option<String>,
     /// What changes: `{"latency_ms": 200}`, `{"loss_percent": 5}`, `{"bandwidth": 50000}` (bytes per second) or `{"cut": true}`.
+    #[schemars(extend("examples" = [{ "latency_ms": 200 }]))]
     change: Change,
     /// How long. The default is until it is undone.
+    #[schemars(extend("examples" = [30]))]
     seconds: Option<u64>,
 }
 
@@ -141,8 +145,10 @@ async fn link(call: Call<LinkParameters>) -> Result<String, RpcError> {
 #[serde(deny_unknown_fields)]
 struct Partition {
     /// The names of the nodes on one side.
+    #[schemars(extend("examples" = [["n0", "n1"]]))]
     nodes: Vec<String>,
     /// How long. The default is until it is undone.
+    #[schemars(extend("examples" = [30]))]
     seconds: Option<u64>,
 }
 
@@ -158,6 +164,7 @@ async fn partition(call: Call<Partition>) -> Result<String, RpcError> {
 #[serde(deny_unknown_fields)]
 struct Kill {
     /// After how many seconds it starts again. The default is never.
+    #[schemars(extend("examples" = [10]))]
     seconds: Option<u64>,
 }
 
@@ -174,6 +181,7 @@ async fn restart(call: Call<NoParameters>) -> Result<String, RpcError> {
 #[serde(deny_unknown_fields)]
 struct AnyFault {
     /// As in a preset: `disk_full = "n3", for = "20s"`.
+    #[schemars(extend("examples" = [r#"disk_full = "n1", for = "20s""#]))]
     fault: String,
 }
 
@@ -198,6 +206,7 @@ async fn undo(call: Call<Undo>) -> Result<String, RpcError> {
 #[serde(deny_unknown_fields)]
 struct Depth {
     /// Number of blocks to replace, up to 50.
+    #[schemars(extend("examples" = [2]))]
     depth: u64,
 }
 

@@ -21,6 +21,7 @@ pub(super) fn add(methods: &mut Registry) {
 #[serde(deny_unknown_fields)]
 struct Selection {
     /// The name, id or address of a peer. The default is all peers.
+    #[schemars(extend("examples" = ["n1"]))]
     peer: Option<String>,
     /// Only entries with a higher `number`, to poll for new ones.
     after: Option<u64>,

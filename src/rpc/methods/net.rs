@@ -2,6 +2,7 @@
 
 use super::Access::{Read, Write};
 use super::{Call, NoParameters, Registry, RpcError};
+use crate::rpc::examples;
 use crate::rpc::limits::ENTRIES;
 use rumormill_node::chain::{NodeId, decode_hex};
 use rumormill_node::proto::{BookEntry, Command, DialState, HostPeer, canonical};
@@ -223,6 +224,7 @@ struct AddressInfo {
 struct WhichAddresses {
     /// Whether to list those too at which no node was ever seen, such as a given one that does not answer.
     #[schemars(extend("x-after-node" = true))]
+    #[schemars(extend("examples" = [true]))]
     all: Option<bool>,
 }
 
@@ -253,6 +255,7 @@ async fn addresses(call: Call<WhichAddresses>) -> Result<Vec<AddressInfo>, RpcEr
 #[serde(deny_unknown_fields)]
 struct Address {
     /// Host and port, such as `127.0.0.1:8080`. With `ID@` before it, only the node with this id is accepted there.
+    #[schemars(extend("examples" = ["127.0.0.1:8081"]))]
     address: String,
 }
 
@@ -280,6 +283,7 @@ async fn connect(call: Call<Address>) -> Result<bool, RpcError> {
 #[serde(deny_unknown_fields)]
 struct KnownPeer {
     /// An address of `net_addresses` with `all`, or a host name and port that the node was given. A connection with it stays open.
+    #[schemars(extend("examples" = ["127.0.0.1:8081"]))]
     address: String,
 }
 
@@ -304,7 +308,7 @@ async fn forget(call: Call<KnownPeer>) -> Result<bool, RpcError> {
 #[serde(deny_unknown_fields)]
 struct PeerId {
     /// The id of a peer, 64 hexadecimal digits.
-    #[schemars(with = "String")]
+    #[schemars(with = "String", extend("examples" = [examples::ID]))]
     peer: NodeId,
 }
 
@@ -317,8 +321,10 @@ async fn disconnect(call: Call<PeerId>) -> Result<bool, RpcError> {
 #[serde(deny_unknown_fields)]
 struct NewBan {
     /// The id of a peer, or an IP address.
+    #[schemars(extend("examples" = ["192.0.2.7"]))]
     peer: PeerOrIp,
     /// How long. The default is that of an automatic ban.
+    #[schemars(extend("examples" = [600]))]
     seconds: Option<u64>,
 }
 
@@ -326,6 +332,7 @@ struct NewBan {
 #[serde(deny_unknown_fields)]
 struct EndedBan {
     /// The id of a peer, or an IP address.
+    #[schemars(extend("examples" = ["192.0.2.7"]))]
     peer: PeerOrIp,
 }
 
@@ -381,10 +388,13 @@ async fn unban(call: Call<EndedBan>) -> Result<bool, RpcError> {
 #[serde(deny_unknown_fields)]
 struct Publication {
     /// The name of the protocol.
+    #[schemars(extend("examples" = ["chat"]))]
     protocol: String,
     /// The name of the message within the protocol.
+    #[schemars(extend("examples" = ["line"]))]
     kind: String,
     /// Text, or `0x` and hexadecimal digits.
+    #[schemars(extend("examples" = ["hello all"]))]
     data: String,
 }
 
@@ -392,13 +402,16 @@ struct Publication {
 #[serde(deny_unknown_fields)]
 struct DirectMessage {
     /// The id of a connected peer, 64 hexadecimal digits.
-    #[schemars(with = "String")]
+    #[schemars(with = "String", extend("examples" = [examples::ID]))]
     peer: NodeId,
     /// The name of the protocol.
+    #[schemars(extend("examples" = ["chat"]))]
     protocol: String,
     /// The name of the message within the protocol.
+    #[schemars(extend("examples" = ["line"]))]
     kind: String,
     /// Text, or `0x` and hexadecimal digits.
+    #[schemars(extend("examples" = ["hello"]))]
     data: String,
 }
 

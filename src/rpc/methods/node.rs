@@ -2,6 +2,7 @@
 
 use super::Access::{Read, Write};
 use super::{Call, NoParameters, Registry, RpcError};
+use crate::rpc::examples;
 use crate::rpc::limits::{MINED_BLOCKS, MINING_TIMEOUT};
 use rumormill_node::chain::AccountId;
 use rumormill_node::net::{MiningError, NodeClient, node_time};
@@ -242,9 +243,10 @@ fn node_status(snapshot: &Snapshot, node: &Node) -> NodeStatus {
 #[serde(deny_unknown_fields)]
 struct NewPayment {
     /// The account of the recipient, 64 hexadecimal digits.
-    #[schemars(with = "String")]
+    #[schemars(with = "String", extend("examples" = [examples::ID]))]
     to: AccountId,
     /// In hundredths of a coin.
+    #[schemars(extend("examples" = [250]))]
     amount: u64,
     /// What the miner gets. The default is a hundredth of a coin.
     fee: Option<u64>,
@@ -270,6 +272,7 @@ async fn pay(call: Call<NewPayment>) -> Result<String, RpcError> {
 #[serde(deny_unknown_fields)]
 struct LogLevel {
     /// `error`, `warn`, `info`, `debug` or `trace`, or a filter such as `info,rumormill_node::net=debug`.
+    #[schemars(extend("examples" = ["debug"]))]
     level: String,
 }
 
@@ -317,6 +320,7 @@ async fn mining(call: Call<NoParameters>) -> Result<MiningStatus, RpcError> {
 #[serde(deny_unknown_fields)]
 struct Speed {
     /// Hashes per second. The default is 2000.
+    #[schemars(extend("examples" = [5_000]))]
     hashes_per_second: Option<u64>,
 }
 
@@ -341,6 +345,7 @@ async fn stop_mining(call: Call<NoParameters>) -> Result<bool, RpcError> {
 #[serde(deny_unknown_fields)]
 struct Blocks {
     /// Number of blocks, up to 100. The default is 1.
+    #[schemars(extend("examples" = [3]))]
     blocks: Option<u32>,
     /// Mine all of them at once, even if that raises the difficulty. The next blocks take longer then.
     raise_difficulty: Option<bool>,

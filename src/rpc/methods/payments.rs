@@ -125,6 +125,7 @@ async fn payments(call: Call<AccountQuery>) -> Result<Vec<PaymentInfo>, RpcError
 #[serde(deny_unknown_fields)]
 struct ShortId {
     /// The first 8 or more hexadecimal digits of an id, with or without its leading zeros.
+    #[schemars(extend("examples" = ["5d41a7c3"]))]
     id: String,
 }
 

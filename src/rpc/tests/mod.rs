@@ -116,6 +116,31 @@ async fn every_documented_method_exists_and_checks_its_parameters() {
     server.stop().await;
 }
 
+/// The server is given a wrong parameter after the example, so that it reads the example and calls nothing.
+#[tokio::test(flavor = "multi_thread")]
+async fn examples_are_valid_parameters() {
+    let server = Server::start().await;
+    let client = server.client().await;
+    let document = document();
+    for method in document["methods"].as_array().unwrap() {
+        let name = method["name"].as_str().unwrap();
+        let mut parameters = json!({});
+        for parameter in method["params"].as_array().unwrap() {
+            if let Some(example) = parameter["schema"]["examples"].get(0) {
+                parameters[parameter["name"].as_str().unwrap()] = example.clone();
+            }
+        }
+        if parameters == json!({}) || name.starts_with("events_") {
+            continue;
+        }
+
+        parameters["wrong"] = true.into();
+        let error = client.call::<Value>(name, parameters).await.unwrap_err().to_string();
+        assert!(error.contains("unknown field `wrong`"), "{name}: {error}");
+    }
+    server.stop().await;
+}
+
 #[tokio::test(flavor = "multi_thread")]
 async fn node_is_controlled_at_run_time() {
     let server = Server::start().await;

@@ -1,4 +1,6 @@
-//! `rumormill rpc`: calls a JSON-RPC method of a running node.
+//! `rumormill rpc`: calls a JSON-RPC method of a running node, or prints its `help`.
+
+mod help;
 
 use super::remote::{RemoteArguments, with_client};
 use crate::error::CliError;
@@ -10,7 +12,8 @@ use serde_json::{Map, Value};
 use std::process::ExitCode;
 
 #[derive(Debug, clap::Args)]
-#[command(after_help = EXAMPLES)]
+// Clap's own flag would print the page of the command before the method is known.
+#[command(after_help = EXAMPLES, disable_help_flag = true)]
 pub(super) struct CallArguments {
     /// The method [default: list the methods]
     #[arg(value_name = "METHOD")]
@@ -20,12 +23,17 @@ pub(super) struct CallArguments {
     parameters: Vec<(String, String)>,
     #[command(flatten)]
     remote: RemoteArguments,
+    /// Print help, or the parameters of METHOD and an example
+    #[arg(short, long)]
+    help: bool,
 }
 
 const EXAMPLES: &str = "\
 Examples:
   List the methods:
     rumormill rpc
+  Show the parameters of one:
+    rumormill rpc mining_mine --help
   Call one on a single node, or on a node of a cluster:
     rumormill rpc chain_tip --node 8081
     rumormill rpc mining_mine blocks=3 --node n2
@@ -44,6 +52,14 @@ fn parameter(text: &str) -> Result<(String, String), &'static str> {
 pub(super) fn run(arguments: &CallArguments) -> Result<ExitCode, CliError> {
     let document = document();
     let methods = document["methods"].as_array().map_or(&[][..], Vec::as_slice);
+    if arguments.help {
+        match &arguments.method {
+            Some(name) => write_stdout(&help::of_method(methods, name)?),
+            None => help::print_for_command(),
+        }
+        return Ok(ExitCode::SUCCESS);
+    }
+
     let Some(name) = &arguments.method else {
         write_stdout(&list(methods));
         return Ok(ExitCode::SUCCESS);
@@ -120,5 +136,23 @@ mod tests {
         assert_eq!(typed("lab_partition", "nodes", r#"["n0"]"#), json!(["n0"]));
         assert_eq!(typed("node_pay", "to", &id), json!(id));
         assert_eq!(typed("chain_tip", "unknown", "a=b"), json!("a=b"));
+    }
+
+    #[test]
+    fn example_of_each_method_passes_its_required_parameters_with_their_values() {
+        let document = document();
+        for method in document["methods"].as_array().unwrap().iter().filter(|method| method["name"] != SUBSCRIBE) {
+            let example = help::example(method);
+            let words = shell_words::split(&example).unwrap();
+            let given: Vec<_> = words[3..].iter().map(|word| parameter(word).unwrap()).collect();
+
+            for (name, text) in &given {
+                let schema = schema(method, name);
+                assert_eq!(value(text, schema), schema["examples"][0], "{example}");
+            }
+            for required in method["params"].as_array().unwrap().iter().filter(|parameter| parameter["required"] == true) {
+                assert!(given.iter().any(|(name, _)| required["name"] == **name), "{example} lacks {}", required["name"]);
+            }
+        }
     }
 }

@@ -1,0 +1,107 @@
+//! The help of `rumormill rpc`, and of each method. That comes from this version's OpenRPC document, so it needs no node.
+
+use crate::cli::Arguments;
+use crate::cli::help::group_commands;
+use crate::cli::remote::RemoteArguments;
+use crate::error::CliError;
+use crate::output::check_stdout;
+use crate::rpc::SUBSCRIBE;
+use clap::{Arg, Args, Command, CommandFactory};
+use rumormill_node::util::sanitize;
+use rumormill_scenario::values::shell;
+use rumormill_scenario::values::toml_errors::nearest;
+use serde_json::Value;
+
+/// Prints the page that Clap has for the command.
+pub(super) fn print_for_command() {
+    // Clap returns a page as an error.
+    if let Err(page) = group_commands(Arguments::command()).try_get_matches_from(["rumormill", "help", "rpc"]) {
+        check_stdout(page.print());
+    }
+}
+
+/// The page of a method: what it does, an example, and its parameters.
+pub(super) fn of_method(methods: &[Value], name: &str) -> Result<String, CliError> {
+    let method = methods.iter().find(|method| method["name"] == name).ok_or_else(|| unknown_method(methods, name))?;
+
+    let mut command = Command::new(format!("rumormill rpc {name}")).disable_help_flag(true);
+    for parameter in items(&method["params"]) {
+        command = command.arg(argument(parameter));
+    }
+    let command = RemoteArguments::augment_args(command).about(description(method));
+
+    // Clap wraps the other parts to the width of the terminal. The example has to stay on one line.
+    let about = command.clone().help_template("{about}").render_help();
+    let usage = command.help_template("{usage-heading} {usage}\n\n{all-args}").render_help();
+    Ok(format!("{about}\nExample:\n  {}\n\n{usage}", example(method)))
+}
+
+fn unknown_method(methods: &[Value], name: &str) -> CliError {
+    let names = methods.iter().map(|method| text(&method["name"]));
+    let advice = match nearest(name, names) {
+        Some(similar) => format!("did you mean `{similar}`?"),
+        None => "`rumormill rpc` lists them".to_owned(),
+    };
+    CliError::Usage(format!("there is no method `{}`: {advice}", sanitize(name)))
+}
+
+fn description(method: &Value) -> String {
+    let restriction = if method["x-sockets"] == true {
+        " Not in a simulation, and not with `--processes`."
+    } else if method["x-in-process"] == true {
+        " Not with `--processes`."
+    } else {
+        ""
+    };
+    format!("{}{restriction}", text(&method["description"]))
+}
+
+/// A parameter as Clap lists it: `<depth=INTEGER>`, or in square brackets if it is optional.
+fn argument(parameter: &Value) -> Arg {
+    let name = format!("{}={}", text(&parameter["name"]), kinds(&parameter["schema"]).join("|"));
+    Arg::new(name).required(parameter["required"] == true).help(text(&parameter["description"]).to_owned())
+}
+
+/// The JSON types that a schema allows, in capitals. `null` is the same as omitting the parameter.
+fn kinds(schema: &Value) -> Vec<String> {
+    let mut found = Vec::new();
+    for kind in items(&schema["type"]).iter().chain([&schema["type"]]) {
+        if kind.is_string() && kind != "null" {
+            found.push(text(kind).to_uppercase());
+        }
+    }
+    for variant in items(&schema["anyOf"]).iter().chain(items(&schema["oneOf"])) {
+        found.extend(kinds(variant));
+    }
+    found.dedup();
+    found
+}
+
+/// A command that calls a method with all parameters that have an example.
+pub(super) fn example(method: &Value) -> String {
+    let name = text(&method["name"]);
+    if name == SUBSCRIBE {
+        // It has no single result that `rpc` could print.
+        return "rumormill watch --json".to_owned();
+    }
+
+    let mut command = format!("rumormill rpc {name}");
+    for parameter in items(&method["params"]) {
+        let value = match &parameter["schema"]["examples"][0] {
+            Value::Null => continue,
+            Value::String(text) => text.clone(),
+            json => json.to_string(),
+        };
+        command.push(' ');
+        command.push_str(&shell::quote(&format!("{}={value}", text(&parameter["name"]))));
+    }
+    command
+}
+
+fn text(value: &Value) -> &str {
+    value.as_str().unwrap_or_default()
+}
+
+fn items(value: &Value) -> &[Value] {
+    value.as_array().map_or(&[], Vec::as_slice)
+}
