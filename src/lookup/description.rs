@@ -1,6 +1,7 @@
 //! The file that describes the cluster in a data directory, whether it runs or not. It is always replaced as a whole.
 
 use crate::error::CliError;
+use crate::rpc::Fingerprint;
 use rumormill_node::store::directory::replace_file;
 use rumormill_node::store::text_file::read_text;
 use rumormill_scenario::limits::MAX_FILE;
@@ -28,12 +29,25 @@ pub(crate) struct Description {
     pub network: Option<SavedNetwork>,
     /// As TOML, with all changes from the command line.
     preset: String,
+    /// The directory in which the cluster was created. Earlier releases don't write it.
+    #[serde(default)]
+    origin: Option<Fingerprint>,
 }
 
 impl Description {
     /// That of a cluster whose nodes have yet to start. `preset` is TOML.
-    pub(crate) fn new(name: String, preset: String, start_ms: u64) -> Self {
-        Self { format: FORMAT, name, start_ms, first_port: None, network: None, preset }
+    pub(crate) fn new(directory: &Path, name: String, preset: String, start_ms: u64) -> Self {
+        let origin = Fingerprint::of(directory);
+        Self { format: FORMAT, name, start_ms, first_port: None, network: None, preset, origin }
+    }
+
+    /// What keeps the nodes in this directory apart from those in its copies, which have the same chain, keys and address books.
+    ///
+    /// No two directories have the same fingerprint, so that is the realm. Only the original needs none, and so it stays open to nodes
+    /// that know no realms. A directory of an earlier release can't prove that it is the original.
+    pub(crate) fn realm(&self, directory: &Path) -> Option<String> {
+        let own = Fingerprint::of(directory)?;
+        (self.origin.as_ref() != Some(&own)).then(|| own.as_str().to_owned())
     }
 
     /// Reads the description in a directory; `None` if it has none.

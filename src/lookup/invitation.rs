@@ -32,17 +32,20 @@ pub(crate) struct InvitationFile {
     /// That of its data directory. Earlier releases don't write it.
     #[serde(default)]
     fingerprint: Option<Fingerprint>,
+    /// See [`Description::realm`](super::Description::realm).
+    #[serde(default)]
+    pub(super) realm: Option<String>,
 }
 
 impl InvitationFile {
     /// That of this process, before any of its nodes listens. `directory` is absolute.
-    pub(crate) fn new(preset: &Preset, start_ms: u64, directory: Option<&Path>) -> Self {
+    pub(crate) fn new(preset: &Preset, start_ms: u64, directory: Option<&Path>, realm: Option<String>) -> Self {
         let argument = match directory {
             Some(path) => shell::quote(&path.to_string_lossy()).into_owned(),
             None => std::process::id().to_string(),
         };
         let fingerprint = directory.and_then(Fingerprint::of);
-        Self { preset: preset.to_toml(), start_ms, port: 0, ports: BTreeSet::new(), argument, fingerprint }
+        Self { preset: preset.to_toml(), start_ms, port: 0, ports: BTreeSet::new(), argument, fingerprint, realm }
     }
 
     /// Adds the port of a node, and writes the file if that port is new.

@@ -10,6 +10,7 @@ use std::path::Path;
 pub(crate) struct JoinPoint {
     pub preset: Preset,
     pub start_ms: u64,
+    pub realm: Option<String>,
     /// Where one of its nodes listens, on loopback.
     pub port: u16,
 }
@@ -23,13 +24,14 @@ pub(crate) fn join_point(cluster: &Path) -> Result<JoinPoint, CliError> {
 }
 
 fn of_process(process: u32) -> Result<JoinPoint, CliError> {
-    let Some(InvitationFile { preset, start_ms, port, .. }) = find(&Query::ClusterProcess(process)).invitations().pop() else {
+    let Some(InvitationFile { preset, start_ms, realm, port, .. }) = find(&Query::ClusterProcess(process)).invitations().pop()
+    else {
         return Err(CliError::Usage(format!(
             "--cluster {process}: this process runs no cluster on sockets. Start one with `rumormill cluster ring-8`; its key i shows the number"
         )));
     };
     let preset = Preset::parse("cluster", &preset).map_err(|error| CliError::Runtime(format!("--cluster {process}: {error}")))?;
-    Ok(JoinPoint { preset, start_ms, port })
+    Ok(JoinPoint { preset, start_ms, realm, port })
 }
 
 /// The cluster need not run at the moment, because it returns to its ports.
@@ -42,10 +44,10 @@ fn in_directory(path: &Path) -> Result<JoinPoint, CliError> {
     let port = description.network.iter().flat_map(|network| network.ports()).flatten().next().ok_or_else(never_ran)?;
 
     check_port(path, port)?;
-    Ok(JoinPoint { preset: description.preset(path, &[])?, start_ms: description.start_ms, port })
+    Ok(JoinPoint { preset: description.preset(path, &[])?, start_ms: description.start_ms, realm: description.realm(path), port })
 }
 
-/// Refuses a port that another cluster has. The handshake wouldn't notice that if one is a copy of the other.
+/// Refuses a port that another cluster has, whose nodes would only turn this one away.
 fn check_port(directory: &Path, port: u16) -> Result<(), CliError> {
     let clusters = find(&Query::ClusterPort(port)).invitations();
     if clusters.iter().any(|cluster| cluster.may_be_in(directory)) {

@@ -21,9 +21,13 @@ impl Fingerprint {
         Some(Self(digits))
     }
 
+    pub(crate) fn as_str(&self) -> &str {
+        &self.0
+    }
+
     /// The value of [`DIRECTORIES_HEADER`].
     pub(super) fn join(fingerprints: &[Self]) -> String {
-        let texts: Vec<&str> = fingerprints.iter().map(|fingerprint| fingerprint.0.as_str()).collect();
+        let texts: Vec<&str> = fingerprints.iter().map(Self::as_str).collect();
         texts.join(" ")
     }
 

@@ -60,6 +60,10 @@ impl ClusterDirectory {
         lock(&self.description).clone()
     }
 
+    pub(crate) fn realm(&self) -> Option<String> {
+        lock(&self.description).realm(&self.path)
+    }
+
     /// Changes the description and saves it.
     pub(crate) fn update(&self, change: impl FnOnce(&mut Description)) -> Result<(), String> {
         let mut description = lock(&self.description);
@@ -89,7 +93,7 @@ fn create(path: &Path, preset: &Preset) -> Result<Description, String> {
 
     let now = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default();
     let start_ms = u64::try_from(now.as_millis()).unwrap_or(u64::MAX);
-    let description = Description::new(preset.name.clone(), portable_text(preset), start_ms);
+    let description = Description::new(path, preset.name.clone(), portable_text(preset), start_ms);
     description.write(path)?;
     Ok(description)
 }

@@ -21,10 +21,10 @@ pub(super) struct Invitation {
 
 impl Invitation {
     /// `None` without a temporary directory: the cluster then runs for itself.
-    pub(super) fn new(preset: &Preset, start_ms: u64, data_directory: Option<&Path>) -> Option<Self> {
+    pub(super) fn new(preset: &Preset, start_ms: u64, data_directory: Option<&Path>, realm: Option<String>) -> Option<Self> {
         let directory = RunDirectory::create(&std::env::temp_dir()).ok()?;
         directory.remove_abandoned();
-        Some(Self { directory, file: InvitationFile::new(preset, start_ms, data_directory) })
+        Some(Self { directory, file: InvitationFile::new(preset, start_ms, data_directory, realm) })
     }
 
     /// The command, in a sentence.
@@ -48,6 +48,7 @@ impl Invitation {
 /// What a node needs to join a cluster.
 pub(super) struct Cluster {
     pub spec: Arc<ChainSpec>,
+    pub realm: Option<String>,
     /// Where one of its nodes listens.
     pub address: SocketAddr,
     pub transport: Transport,
@@ -57,10 +58,10 @@ pub(super) struct Cluster {
 
 /// Prepares to join the cluster with this process id or data directory.
 pub(super) fn accept(cluster: &Path) -> Result<Cluster, CliError> {
-    let JoinPoint { preset, start_ms, port } = lookup::join_point(cluster)?;
+    let JoinPoint { preset, start_ms, realm, port } = lookup::join_point(cluster)?;
     let NodeFactory { spec, ids, .. } = NodeFactory::new(&preset, Some(start_ms));
     let names = (0..).zip(ids.iter()).map(|(index, id)| (*id, preset.node_name(index))).collect();
-    Ok(Cluster { spec, address: SocketAddr::from((Ipv4Addr::LOCALHOST, port)), transport: preset.transport.into(), names })
+    Ok(Cluster { spec, realm, address: SocketAddr::from((Ipv4Addr::LOCALHOST, port)), transport: preset.transport.into(), names })
 }
 
 /// Warns in `events` when the node dials a local cluster that it hasn't joined, and names the command that joins it.

@@ -5,6 +5,7 @@ mod arguments;
 mod cluster;
 mod common;
 mod conversations;
+mod copied_cluster;
 mod custom_protocols;
 mod dashboard;
 mod documentation;

@@ -74,6 +74,8 @@ pub struct Config {
     pub situation: Option<Arc<Situation>>,
     /// The node dials only its bootstrap addresses and host names, whatever else its address book has.
     pub dials_only_given: bool,
+    /// Keeps networks apart that have the same chain and keys, as a cluster and its copy do. Nodes connect only if theirs are equal.
+    pub realm: Option<String>,
 }
 
 /// What a node does about network address translation, for itself and for its peers.
@@ -455,6 +457,7 @@ impl Default for Config {
             min_peers: 3,
             neighbors: None,
             dials_only_given: false,
+            realm: None,
             ignored: BTreeSet::new(),
             max_per_ip: None,
             address_scope: AddressScope::Any,

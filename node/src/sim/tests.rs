@@ -37,6 +37,28 @@ fn nodes_on_different_chains_disconnect_with_a_reason() {
 }
 
 #[test]
+fn nodes_connect_only_within_their_realm() {
+    let connects = |realms: [Option<&str>; 2]| {
+        let mut sim = Simulation::new(Arc::new(ChainSpec::lab()), 11);
+        let has_peer = Arc::new(Mutex::new(false));
+        let sink = Arc::clone(&has_peer);
+        sim.set_events(Arc::new(move |event| *sink.lock().unwrap() |= matches!(event.event, Event::NewPeer { .. })));
+
+        let mut bootstrap = Vec::new();
+        for (seed, realm) in (1..).zip(realms) {
+            let config = Config { bootstrap, realm: realm.map(str::to_owned), ..Config::default() };
+            let node = sim.add(config, KeyPair::from_seed([seed; 32]), Box::new(MemoryStore::new())).unwrap();
+            bootstrap = vec![Simulation::address(node)];
+        }
+        sim.run_for(Duration::from_secs(12));
+        *has_peer.lock().unwrap()
+    };
+    assert!(connects([Some("copy"), Some("copy")]));
+    assert!(!connects([Some("copy"), Some("other copy")]));
+    assert!(!connects([None, Some("copy")]) && !connects([Some("copy"), None]));
+}
+
+#[test]
 fn the_trace_does_not_depend_on_the_version_of_the_crate() {
     let trace = |config: Config| {
         let mut sim = Simulation::new(Arc::new(ChainSpec::lab()), 11);

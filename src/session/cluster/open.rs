@@ -27,7 +27,7 @@ pub(super) fn open(
     shutdown: &Shutdown,
 ) -> Result<OpenCluster, CliError> {
     let backend = open_backend(settings, preset, site, shutdown)?;
-    let invitation = backend.start_ms().and_then(|start_ms| Invitation::new(preset, start_ms, site.path()));
+    let invitation = backend.start_ms().and_then(|start_ms| Invitation::new(preset, start_ms, site.path(), site.realm()));
     let session = open_session(plan, backend.as_ref(), invitation.as_ref())?;
     Ok(OpenCluster { backend, session, invitation })
 }

@@ -46,6 +46,10 @@ impl Site {
         Some(&self.directory.as_ref()?.path)
     }
 
+    pub(super) fn realm(&self) -> Option<String> {
+        self.directory.as_ref()?.realm()
+    }
+
     /// The directory's copy of the preset, which doesn't depend on files elsewhere.
     pub(super) fn stored_preset(&self) -> Option<&Preset> {
         Some(&self.directory.as_ref()?.preset)

@@ -52,6 +52,7 @@ pub(super) struct StartPlan<'a> {
 /// The chain that a node is on, and what it knows about the others there.
 pub(super) struct Network {
     pub spec: Arc<ChainSpec>,
+    pub realm: Option<String>,
     pub transport: Transport,
     /// The values of `--chain` and `--network` that name it. A cluster's chain has no name.
     pub chain_name: Option<String>,
@@ -151,6 +152,7 @@ impl Network {
     fn named_by(settings: &Settings) -> Self {
         Self {
             spec: chain_spec(settings.chain, settings.network.as_ref()).into(),
+            realm: None,
             transport: settings.transport,
             chain_name: settings.chain.to_possible_value().map(|chain| chain.get_name().to_owned()),
             name: settings.network.as_ref().map(ToString::to_string),
@@ -163,6 +165,7 @@ impl Network {
     fn of_cluster(cluster: invitation::Cluster) -> Self {
         Self {
             spec: cluster.spec,
+            realm: cluster.realm,
             transport: cluster.transport,
             chain_name: None,
             name: None,
@@ -200,6 +203,7 @@ impl Plot {
 fn protocol_config(configuration: &Configuration, network: &Network) -> Config {
     let mut config = configuration.protocol();
     config.bootstrap.extend(network.entry);
+    config.realm.clone_from(&network.realm);
     if let Some(name) = &configuration.settings.name {
         config.agent = agent_with_name(&config.agent, &name.0);
     }
@@ -270,6 +274,7 @@ mod tests {
         let spec = Arc::new(ChainName::Space.spec());
         let cluster = invitation::Cluster {
             spec: Arc::clone(&spec),
+            realm: None,
             address: address(9000),
             transport: Transport::Plain,
             names: vec![member.clone()],

@@ -3,6 +3,7 @@
 #![allow(dead_code, reason = "some test files are compiled for one platform only")]
 
 pub(crate) mod background;
+pub(crate) mod lab;
 pub(crate) mod released;
 pub(crate) mod run_preset;
 pub(crate) mod terminal;

@@ -8,7 +8,7 @@ use rumormill_node::Node;
 use rumormill_node::capture::{self, Query};
 use rumormill_node::chain::NodeId;
 use rumormill_node::net::{NodeClient, StartError, Workers};
-use rumormill_node::proto::{Command, EventSink};
+use rumormill_node::proto::{Command, Config, EventSink};
 use rumormill_node::small_map::SmallMap;
 use rumormill_node::store::{AddressFile, DataDirectory, DiskStore, DiskSwitch, SharedStore, Store, StoreError};
 use rumormill_node::util::lock;
@@ -85,7 +85,7 @@ impl LocalNode {
         let Storage { store, addresses, disk } = storage;
         disk.set_full(start.disk_full);
         let mut builder = Node::builder(factory.spec.clone())
-            .config(config)
+            .config(Config { realm: start.realm.clone(), ..config })
             .keys(keys)
             .transport(factory.preset.transport.into())
             .listen(start.address.unwrap_or(SocketAddr::from((Ipv4Addr::LOCALHOST, 0))))

@@ -35,6 +35,9 @@ pub struct NodeStart {
     pub links: BTreeMap<u32, LinkConditions>,
     pub disk_full: bool,
     pub capture: Option<Scope>,
+    /// See [`SocketBackend::set_realm`].
+    #[serde(default)]
+    pub realm: Option<String>,
 }
 
 /// Starts a node. Returns it and the address on which it listens, or the reason why it cannot start.
@@ -91,6 +94,7 @@ pub struct SocketBackend {
     nodes: Vec<Slot>,
     launcher: Launcher,
     ports: Ports,
+    realm: Option<String>,
     factory: NodeFactory,
     /// Of nodes that keep their data in memory.
     storage: Option<AllStorage>,
@@ -149,11 +153,17 @@ impl SocketBackend {
         self.ports = Ports::Preferred(ports);
     }
 
+    /// Keeps the nodes apart from those of another run with the same chain; see [`Config::realm`](rumormill_node::proto::Config::realm).
+    pub fn set_realm(&mut self, realm: Option<String>) {
+        self.realm = realm;
+    }
+
     fn new(preset: &Preset, start_ms: u64, storage: Option<AllStorage>, launcher: Launcher) -> Self {
         let mut backend = Self {
             nodes: Vec::new(),
             launcher,
             ports: Ports::Preferred(Vec::new()),
+            realm: None,
             factory: NodeFactory::new(preset, Some(start_ms)),
             storage,
             stores: Vec::new(),
@@ -180,6 +190,7 @@ impl SocketBackend {
             slot.start.bootstrap = neighbors;
         }
         slot.start.run += 1;
+        slot.start.realm.clone_from(&self.realm);
         slot.shutting_down = false;
 
         let launch = |address| (self.launcher)(&self.factory, &NodeStart { address, ..slot.start.clone() }, self.events.clone());

@@ -1,0 +1,55 @@
+//! Small clusters with data directories, whose nodes mine only on request.
+
+use super::background::{Background, output_of, run_in, start_in};
+use serde_json::Value;
+use std::fs;
+use std::path::Path;
+
+pub(crate) const ACCOUNT: &str = "abababababababababababababababababababababababababababababababab";
+
+pub(crate) const PRESET: &str = r#"
+title = "Lab"
+about = "Three nodes in a line."
+seed = 7
+nodes.count = 3
+topology.kind = "line"
+"#;
+
+/// A working directory that has the preset as `lab.toml`.
+pub(crate) fn home() -> tempfile::TempDir {
+    let home = tempfile::tempdir().unwrap();
+    fs::write(home.path().join("lab.toml"), PRESET).unwrap();
+    home
+}
+
+/// Starts or resumes the cluster in a directory, and waits until it is usable.
+pub(crate) fn up(home: &Path, directory: &str, arguments: &str) -> Background {
+    let cluster = start_in(home, &format!("cluster --data-dir {directory} {arguments}"));
+    output_of(home, &format!("status {directory} --wait"));
+    cluster
+}
+
+/// The output of a command that must succeed, and prints JSON.
+pub(crate) fn json_of(home: &Path, line: &str) -> Value {
+    serde_json::from_str(&output_of(home, line)).unwrap()
+}
+
+/// What a command writes to standard error, which must fail with this code.
+pub(crate) fn error_of(home: &Path, line: &str, code: i32) -> String {
+    let (found, output, errors) = run_in(home, line);
+    assert_eq!(found, Some(code), "{line}: {output}{errors}");
+    errors
+}
+
+/// As `cp -r` does.
+pub(crate) fn copy(from: &Path, to: &Path) {
+    fs::create_dir(to).unwrap();
+    for entry in fs::read_dir(from).unwrap().map(Result::unwrap) {
+        let target = to.join(entry.file_name());
+        if entry.path().is_dir() {
+            copy(&entry.path(), &target);
+        } else {
+            fs::copy(entry.path(), target).unwrap();
+        }
+    }
+}

@@ -1,0 +1,69 @@
+//! A copy of a cluster has the same chain, keys and address books as the original, and still stays apart from it.
+
+use crate::common::background::{output_of, result_when, run_in, start_in};
+use crate::common::lab::{self, copy, json_of, up};
+use serde_json::Value;
+use std::fs;
+use std::path::Path;
+
+/// Has a node dial one of another cluster, and checks that it is turned away.
+fn assert_apart(home: &Path, node: &str, other: &str) {
+    let address = json_of(home, &format!("status {other} --json"))["address"].clone();
+    // The call may or may not report the refusal.
+    run_in(home, &format!("rpc net_connect address={} --node {node}", address.as_str().unwrap()));
+
+    let is_refused = |peer: &Value| peer["address"] == address && peer["has_other_chain"] == true;
+    result_when(home, &format!("node_overview --node {node}"), |overview| {
+        overview["missing_peers"].as_array().unwrap().iter().any(is_refused)
+    });
+}
+
+fn height(home: &Path, node: &str) -> u64 {
+    json_of(home, &format!("status {node} --wait --json"))["height"].as_u64().unwrap()
+}
+
+#[test]
+fn copies_of_a_killed_cluster_turn_away_the_original_and_each_other() {
+    let home = lab::home();
+    let home = home.path();
+    drop(up(home, "lab", "lab.toml"));
+    copy(&home.join("lab"), &home.join("first"));
+    copy(&home.join("lab"), &home.join("second"));
+
+    let _clusters = [up(home, "lab", ""), up(home, "first", ""), up(home, "second", "--processes")];
+    assert_apart(home, "first/n0", "lab/n2");
+    assert_apart(home, "lab/n0", "second/n2");
+    assert_apart(home, "first/n2", "second/n0");
+
+    output_of(home, "rpc mining_mine blocks=2 --node first");
+    assert_eq!(["first/n2", "lab/n2", "second/n2"].map(|node| height(home, node)), [2, 0, 0]);
+}
+
+#[test]
+fn copies_of_a_directory_of_an_earlier_release_stay_apart() {
+    let home = lab::home();
+    let home = home.path();
+    drop(up(home, "lab", "lab.toml"));
+
+    let file = home.join("lab/cluster.json");
+    let mut description: Value = serde_json::from_slice(&fs::read(&file).unwrap()).unwrap();
+    description.as_object_mut().unwrap().remove("origin");
+    fs::write(file, description.to_string()).unwrap();
+    copy(&home.join("lab"), &home.join("copy"));
+
+    let _clusters = [up(home, "lab", ""), up(home, "copy", "")];
+    assert_apart(home, "copy/n0", "lab/n2");
+}
+
+#[test]
+fn node_joins_a_copy_by_its_directory() {
+    let home = lab::home();
+    let home = home.path();
+    drop(up(home, "lab", "lab.toml"));
+    copy(&home.join("lab"), &home.join("copy"));
+
+    let _copy = up(home, "copy", "");
+    output_of(home, "rpc mining_mine --node copy");
+    let _guest = start_in(home, "node 0 --cluster copy --name guest --no-mine");
+    result_when(home, "chain_tip --node guest", |tip| tip["height"] == 1);
+}
