@@ -33,7 +33,9 @@ impl TokenArguments {
 impl From<ClientError> for CliError {
     fn from(error: ClientError) -> Self {
         match error {
-            ClientError::SeveralNodes(_) | ClientError::NotANode { .. } => Self::Usage(error.to_string()),
+            ClientError::SeveralNodes(_) | ClientError::NotANode { .. } | ClientError::NotAMember { .. } => {
+                Self::Usage(error.to_string())
+            }
             _ => Self::Runtime(error.to_string()),
         }
     }

@@ -1,16 +1,17 @@
-//! What `rumormill status` says about nodes that don't run.
+//! What `rumormill status` says about nodes and clusters that don't run.
 
 use crate::error::CliError;
 use crate::lookup::roster::Stopped;
-use crate::lookup::{self, Query};
+use crate::lookup::{self, Description, Query};
 use crate::output::{align, time_zone, write_stdout};
 use crate::rpc::client::ClientError;
 use crate::session::log;
 use rumormill_node::util::sanitize;
-use rumormill_scenario::system_time;
 use rumormill_scenario::values::format;
 use rumormill_scenario::values::shell;
+use rumormill_scenario::{SavedNetwork, system_time};
 use serde_json::{Value, json};
+use std::path::Path;
 use std::process::ExitCode;
 
 /// The number of log lines that are listed.
@@ -18,6 +19,14 @@ const LOG_LINES: usize = 10;
 
 /// Reports on a node that couldn't be reached, if it is one of the user's and has ended. Otherwise returns the error.
 pub(super) fn explain(error: ClientError, node: Option<&str>, is_json: bool) -> Result<ExitCode, CliError> {
+    if let Some(cluster) = node.and_then(Query::cluster) {
+        if !lookup::is_in_use(&cluster.directory) {
+            write_stdout(&stopped_cluster(&cluster.directory, is_json)?);
+        }
+        // It names the command that resumes the cluster.
+        return Err(error.into());
+    }
+
     let mut crashed = lookup::find(&Query::Any).crashed(system_time());
     let stopped = match (&error, node) {
         (ClientError::Unreachable { is_refused: true, .. } | ClientError::NotANode { .. }, Some(node)) => find(node),
@@ -36,6 +45,46 @@ pub(super) fn explain(error: ClientError, node: Option<&str>, is_json: bool) -> 
     let list: Vec<String> = crashed.iter().map(|node| format!("{} {}", node.entry.label(), ending(node))).collect();
     let text = sanitize(&format!("{error}. Down: {}", list.join("; ")));
     Err(if matches!(error, ClientError::SeveralNodes(_)) { CliError::Usage(text) } else { CliError::Runtime(text) })
+}
+
+/// What a cluster will resume with.
+fn stopped_cluster(directory: &Path, is_json: bool) -> Result<String, CliError> {
+    const HEALTH: &str = "not running";
+
+    let Some(description) = Description::read(directory)? else { return Ok(String::new()) };
+    let preset = description.preset(directory, &[])?;
+    let absolute = std::path::absolute(directory).unwrap_or_else(|_| directory.to_owned());
+
+    let mut nodes = Vec::new();
+    for (index, port) in (0..).zip(description.network.iter().flat_map(SavedNetwork::ports)) {
+        if let Some(port) = port {
+            nodes.push((preset.node_name(index), port));
+        }
+    }
+
+    if is_json {
+        let nodes: Vec<Value> = nodes.iter().map(|(name, port)| json!({ "name": name, "port": port })).collect();
+        let status = json!({
+            "state": "down",
+            "healthy": false,
+            "health": HEALTH,
+            "directory": absolute.to_string_lossy(),
+            "preset": preset.name,
+            "nodes": nodes,
+        });
+        return Ok(format!("{status:#}\n"));
+    }
+
+    let nodes: Vec<String> = nodes.iter().map(|(name, port)| format!("{name} ({port})")).collect();
+    let lines = [
+        format!("cluster · {HEALTH}"),
+        String::new(),
+        format!("preset     {}, seed {}", preset.name, preset.seed),
+        format!("nodes      {}", if nodes.is_empty() { "none has started".to_owned() } else { nodes.join(", ") }),
+        format!("directory  {}", absolute.display()),
+        String::new(),
+    ];
+    Ok(lines.iter().map(|line| sanitize(line) + "\n").collect())
 }
 
 /// `status NODE --dismiss`

@@ -4,7 +4,8 @@
 //! |---|---|
 //! | Nothing | The only one of the user's servers that answers |
 //! | A port or an address | The user's node or server there; a node of one of the user's clusters; the ports that its server may have |
-//! | A directory | The server of its address file |
+//! | A cluster's directory, or a node within it | That cluster's server, and no other |
+//! | Another directory | The server of its address file |
 //! | A name | A node of one of the user's clusters; the user's single node with that name or id |
 
 use super::query::Address;
@@ -23,6 +24,10 @@ impl Client {
     /// It fails if stale or copied files lead to the server of another node.
     pub async fn connect(node: Option<&str>, token: Option<String>) -> Result<Self, ClientError> {
         let Some(node) = node else { return connect_to_only().await };
+        if let Some(path) = Query::cluster(node) {
+            return members::connect_by_path(&path, node, token).await;
+        }
+
         let query = Query::node(node);
         let servers = find(&query).servers();
 
@@ -51,9 +56,10 @@ impl Client {
 /// Checks whether a node can have this name.
 pub(crate) fn check_name(node: &str) -> Result<(), ClientError> {
     let query = Query::node(node);
+    let is_path = Path::new(node).is_dir() || Query::cluster(node).is_some();
     // Only its server can tell the names in a cluster.
-    let (clusters, _) = members::places(node);
-    if matches!(query, Query::Address(_)) || Path::new(node).is_dir() || !clusters.is_empty() {
+    let may_be_member = Path::new(node).components().count() == 1 && !members::clusters().is_empty();
+    if matches!(query, Query::Address(_)) || is_path || may_be_member {
         return Ok(());
     }
     exactly_one(node, find(&query).servers()).map(drop)
@@ -79,7 +85,7 @@ async fn connect_to_only() -> Result<Client, ClientError> {
     clients.pop().ok_or(ClientError::NoNode)
 }
 
-async fn first_to_answer(mut servers: Vec<AddressFile>, token: Option<String>) -> Result<Client, ConnectError> {
+pub(super) async fn first_to_answer(mut servers: Vec<AddressFile>, token: Option<String>) -> Result<Client, ConnectError> {
     for server in &mut servers {
         server.endpoint.token = token.clone().or(server.endpoint.token.take());
     }

@@ -1,9 +1,8 @@
 //! Finds the cluster that `rumormill node --cluster` names.
 
-use super::{Description, InvitationFile, Query, find};
+use super::{Description, InvitationFile, Query, find, resume_command};
 use crate::error::CliError;
 use rumormill_scenario::Preset;
-use rumormill_scenario::values::shell;
 use std::path::Path;
 
 /// What the genesis block of a cluster follows from, and where to dial it.
@@ -37,7 +36,7 @@ fn of_process(process: u32) -> Result<JoinPoint, CliError> {
 /// The cluster need not run at the moment, because it returns to its ports.
 fn in_directory(path: &Path) -> Result<JoinPoint, CliError> {
     let never_ran = || {
-        let start = start_command(path);
+        let start = resume_command(path);
         CliError::Usage(format!("--cluster {}: no cluster has run in this directory. Start one with `{start}`", path.display()))
     };
     let description = Description::read(path)?.ok_or_else(never_ran)?;
@@ -58,11 +57,7 @@ fn check_port(directory: &Path, port: u16) -> Result<(), CliError> {
     Err(CliError::Runtime(format!(
         "--cluster {}: its port {port} belongs to another cluster. First start this one with `{}`, or join the other with `{}`",
         directory.display(),
-        start_command(directory),
+        resume_command(directory),
         other.command()
     )))
-}
-
-fn start_command(directory: &Path) -> String {
-    format!("rumormill cluster --data-dir {}", shell::quote(&directory.to_string_lossy()))
 }

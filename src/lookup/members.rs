@@ -1,8 +1,8 @@
 //! Finds a node within a cluster, which shares its server with the others.
 
-use super::connect::open_all;
+use super::connect::{first_to_answer, open_all};
 use super::query::local_name;
-use super::{Query, find, prefer_requested};
+use super::{ClusterPath, Query, find, is_in_use, prefer_requested, resume_command};
 use crate::rpc::AddressFile;
 use crate::rpc::client::{Client, ClientError, ConnectError};
 use serde::Deserialize;
@@ -18,38 +18,65 @@ struct Member {
     address: String,
 }
 
-/// The servers that may have a node with this name, and what they call it. `lab/n3` is `n3` of the cluster in the directory `lab`.
-pub(super) fn places(node: &str) -> (Vec<AddressFile>, &str) {
-    let path = Path::new(node);
-    let parent = path.parent().filter(|parent| !parent.as_os_str().is_empty());
-    if let Some((parent, name)) = parent.zip(path.file_name().and_then(|name| name.to_str())) {
-        return (find(&Query::Directory(parent)).servers(), name);
+impl Member {
+    /// Whether the text is its name or its local port.
+    fn is_called(&self, text: &str) -> bool {
+        self.name == text || self.address == format!("127.0.0.1:{}", local_name(text))
     }
+}
 
-    let mut clusters = find(&Query::Any).servers();
-    clusters.retain(|server| server.endpoint.node.is_none());
-    (clusters, node)
+/// The servers of the user's running clusters.
+pub(super) fn clusters() -> Vec<AddressFile> {
+    let mut servers = find(&Query::Any).servers();
+    servers.retain(|server| server.endpoint.node.is_none());
+    servers
+}
+
+/// Connects to the cluster in a directory, or to one of its nodes. `node` is the path as the user wrote it.
+pub(super) async fn connect_by_path(path: &ClusterPath, node: &str, token: Option<String>) -> Result<Client, ClientError> {
+    let servers = find(&Query::Directory(&path.directory)).servers();
+    let has_own_token = servers.iter().any(|server| server.endpoint.token.is_some());
+    let token = if path.member.is_some() && has_own_token { None } else { token };
+
+    let connected = first_to_answer(servers, token).await;
+    let mut client = connected.map_err(|error| explain(error, &path.directory).about(node))?;
+    let Some(name) = path.member_name() else { return Ok(client) };
+
+    let members: Vec<Member> = client.call("node_list", json!({})).await?;
+    let Some(member) = members.iter().find(|member| member.is_called(&name)) else {
+        let names = members.into_iter().map(|member| member.name).collect();
+        return Err(ClientError::NotAMember { node: node.to_owned(), names });
+    };
+    client.member = Some(member.name.clone());
+    Ok(client)
+}
+
+/// Adds what the directory of a cluster tells about why it can't be reached.
+fn explain(error: ConnectError, directory: &Path) -> ConnectError {
+    let resume = || format!("Resume it with `{}`", resume_command(directory));
+    ConnectError::Absent(match error {
+        ConnectError::Refused if is_in_use(directory) => {
+            "the cluster is starting or stopping, or it was started with --no-rpc or --readonly".to_owned()
+        }
+        ConnectError::Refused => format!("the cluster isn't running. {}", resume()),
+        ConnectError::Absent(reason) if !is_in_use(directory) => format!("the cluster isn't running: {reason}. {}", resume()),
+        error => return error,
+    })
 }
 
 /// Connects to the node of a running cluster that has this name, or listens on this local port. `token` is for clusters whose own one
 /// can't be read.
 pub(super) async fn connect(node: &str, token: Option<&str>) -> Result<Option<Client>, ClientError> {
-    let (mut servers, name) = places(node);
-    let names_directory = name != node;
-    let address = format!("127.0.0.1:{}", local_name(name));
+    let mut servers = clusters();
     for server in &mut servers {
         server.endpoint.token = server.endpoint.token.take().or(token.map(str::to_owned));
     }
 
     let mut found = Vec::new();
     for attempt in open_all(servers) {
-        let mut client = match attempt.result().await {
-            Ok(client) => client,
-            Err(error @ ConnectError::Misdirected(_)) if names_directory => return Err(error.about(node)),
-            Err(_) => continue,
-        };
+        let Ok(mut client) = attempt.result().await else { continue };
         let members: Vec<Member> = client.call("node_list", json!({})).await.unwrap_or_default();
-        if let Some(member) = members.into_iter().find(|member| member.name == name || member.address == address) {
+        if let Some(member) = members.into_iter().find(|member| member.is_called(node)) {
             client.member = Some(member.name);
             found.push((client, member.address));
         }

@@ -13,6 +13,7 @@
 //! Files outlive a killed process and can be copied, so an address in them is only a claim. `connect` reaches a server and has `owner`
 //! check that claim, and `join` checks the port of a cluster.
 
+mod cluster_path;
 #[cfg(feature = "rpc")]
 mod connect;
 pub(crate) mod description;
@@ -26,11 +27,14 @@ mod owner;
 mod query;
 pub(crate) mod roster;
 
+pub(crate) use cluster_path::{ClusterPath, node_directories, resume_command};
 #[cfg(feature = "rpc")]
 pub(crate) use connect::check_name;
 pub(crate) use description::Description;
 pub(crate) use invitation::InvitationFile;
 pub(crate) use join::{JoinPoint, join_point};
+#[cfg(feature = "rpc")]
+pub(crate) use owner::is_in_use;
 pub(crate) use query::Query;
 
 use crate::rpc::{AddressFile, Endpoint, Fingerprint};

@@ -21,13 +21,13 @@ use std::path::Path;
 pub(super) fn check(file: &AddressFile, directories: Option<&[Fingerprint]>) -> Result<(), ConnectError> {
     let address = &file.endpoint.address;
     let is_owner = by_greeting(file, directories).or_else(|| by_list(file, &servers_at(address)));
-    if is_owner.unwrap_or_else(|| is_locked(&file.folder)) {
+    if is_owner.unwrap_or_else(|| is_in_use(&file.folder)) {
         return Ok(());
     }
 
     let (own, others): (Vec<_>, Vec<_>) = servers_at(address).into_iter().partition(|listed| listed.folder == file.folder);
     let owner = others.first().map_or_else(|| "another process".to_owned(), |other| describe(&other.endpoint));
-    Err(ConnectError::Misdirected(if own.is_empty() {
+    Err(ConnectError::Absent(if own.is_empty() {
         format!("its file rpc-address was copied, or is left from a killed run, and {address} belongs to {owner}")
     } else {
         format!("it runs in another container or on another machine, and here {address} belongs to {owner}")
@@ -39,7 +39,7 @@ pub(super) fn check_guess(address: &str, port: u16) -> Result<(), ConnectError> 
     let query = Query::node(address);
     let Query::Address(guessed) = query else { return Ok(()) };
     match find(&query).servers().iter().find(|server| guessed.is(&server.endpoint.address)) {
-        Some(other) => Err(ConnectError::Misdirected(format!(
+        Some(other) => Err(ConnectError::Absent(format!(
             "none of your nodes has port {port}, and the RPC server on {address} belongs to {}",
             describe(&other.endpoint)
         ))),
@@ -69,8 +69,8 @@ fn by_list(file: &AddressFile, listed: &[AddressFile]) -> Option<bool> {
     verdict
 }
 
-/// Whether a process may be using a data directory. This comes last, because a node can't start during the moment of the test.
-fn is_locked(directory: &Path) -> bool {
+/// Whether a process may be using a data directory. Use it sparingly: a single node can't start during the moment of the test.
+pub(crate) fn is_in_use(directory: &Path) -> bool {
     match File::open(directory.join(LOCK_FILE)) {
         Ok(lock) => lock.try_lock_shared().is_err(),
         Err(error) => error.kind() != ErrorKind::NotFound,

@@ -1,6 +1,6 @@
 //! What a user gives to name a node or a cluster, and whom that fits.
 
-use super::Local;
+use super::{ClusterPath, Local};
 use crate::rpc::{AddressFile, NodeIdentity};
 use std::path::Path;
 
@@ -41,6 +41,11 @@ impl<'a> Query<'a> {
         } else {
             Self::Name(text)
         }
+    }
+
+    /// The cluster that a NODE argument leads into, if it is a path. That goes before any node with the same name.
+    pub(crate) fn cluster(text: &str) -> Option<ClusterPath> {
+        if Address::parse(text).is_some() { None } else { ClusterPath::of(Path::new(text)) }
     }
 
     pub(crate) fn port(port: u16) -> Self {

@@ -5,18 +5,19 @@
 
 use crate::error::CliError;
 use crate::lookup::description::{DESCRIPTION_FILE, Description};
-use rumormill_node::store::DataDirectory;
 use rumormill_node::store::directory::replace_file;
 use rumormill_node::store::limits::LOCK_FILE;
+use rumormill_node::store::{DataDirectory, StoreError};
 use rumormill_node::util::lock;
 use rumormill_scenario::Preset;
 use rumormill_scenario::values::is_system_file;
 use std::path::{Path, PathBuf};
 use std::sync::Mutex;
-use std::time::SystemTime;
+use std::time::{Duration, Instant, SystemTime};
 
 /// The copy of the preset's network file.
 const NETWORK_FILE: &str = "cluster-network";
+const LOCK_PATIENCE: Duration = Duration::from_secs(1);
 
 /// The data directory of a cluster, locked by this process.
 pub(crate) struct ClusterDirectory {
@@ -35,7 +36,7 @@ impl ClusterDirectory {
         if Description::read(path)?.is_none() {
             check_is_empty(path)?;
         }
-        let locked = DataDirectory::open(path)?;
+        let locked = lock_directory(path)?;
         let description = match Description::read(path)? {
             Some(description) => description,
             None => create(path, preset).map_err(CliError::Runtime)?,
@@ -69,6 +70,18 @@ impl ClusterDirectory {
         let mut description = lock(&self.description);
         change(&mut description);
         description.write(&self.path)
+    }
+}
+
+/// Locks the directory of a cluster or of one of its nodes. The lock can be taken for a moment by a command that tests it, or by the
+/// processes of a cluster that was just killed.
+pub(crate) fn lock_directory(path: &Path) -> Result<DataDirectory, StoreError> {
+    let deadline = Instant::now() + LOCK_PATIENCE;
+    loop {
+        match DataDirectory::open(path) {
+            Err(StoreError::Locked { .. }) if Instant::now() < deadline => std::thread::sleep(LOCK_PATIENCE / 50),
+            result => return result,
+        }
     }
 }
 

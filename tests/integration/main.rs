@@ -3,6 +3,7 @@
 mod architecture;
 mod arguments;
 mod cluster;
+mod cluster_commands;
 mod common;
 mod conversations;
 mod copied_cluster;

@@ -53,6 +53,18 @@ pub enum ClientError {
     Token { node: String, given: bool },
     #[error("{0}")]
     Failed(String),
+    #[error("{node:?} is not a node of that cluster, which has {}", list_names(.names))]
+    NotAMember { node: String, names: Vec<String> },
+}
+
+/// `n0, n1, n2`, or the first few and how many more there are.
+fn list_names(names: &[String]) -> String {
+    const SHOWN: usize = 10;
+    match names.len() {
+        0 => "no nodes".to_owned(),
+        1..=SHOWN => names.join(", "),
+        count => format!("{} and {} more", names[..SHOWN].join(", "), count - SHOWN),
+    }
 }
 
 impl From<CallError> for ClientError {
@@ -69,15 +81,15 @@ pub(crate) enum ConnectError {
     #[error("{0}")]
     Other(String),
     #[error(
-        "no RPC server was found there. A node has none while it starts and with --no-rpc, and other machines reach it only with \
-         --rpc-listen"
+        "no RPC server was found there. A node has none while it starts, or if it was started with --no-rpc. Other machines reach it \
+         only if it was started with --rpc-listen"
     )]
     NoServer,
     #[error("the token is missing or wrong")]
     Token { given: bool },
-    /// The server is that of another node.
+    /// The node is known not to be there, as when the server is that of another one.
     #[error("{0}")]
-    Misdirected(String),
+    Absent(String),
 }
 
 impl ConnectError {
@@ -87,7 +99,7 @@ impl ConnectError {
         if let Self::Token { given } = self {
             return ClientError::Token { node, given };
         }
-        let is_refused = matches!(self, Self::Refused | Self::Misdirected(_));
+        let is_refused = matches!(self, Self::Refused | Self::Absent(_));
         ClientError::Unreachable { node, reason: self.to_string(), is_refused }
     }
 }

@@ -58,9 +58,9 @@ impl<P> Call<P> {
     /// Tells a cluster what its node has done, so that `:save`, a restart and a later run know of it.
     pub(super) fn note(&self, command: Command) {
         if let Some(run) = &self.server.commands
-            && let Ok(node) = self.node.as_ref().map_or(Ok(0), |name| self.index(name))
+            && let Ok(node) = self.find_node(&self.server.run.snapshot())
         {
-            run(CommandRequest::sent_to(node, command));
+            run(CommandRequest::sent_to(node.index, command));
         }
     }
 

@@ -122,7 +122,8 @@ impl<P> Call<P> {
 
     /// Access to a node on sockets.
     fn client(&self) -> Result<NodeClient, RpcError> {
-        let needs_sockets = "this method needs nodes on sockets in one process: use --engine sockets, without --processes";
+        let needs_sockets =
+            "this method needs nodes on sockets in one process: start the cluster with --engine sockets, and without --processes";
         match self.any_client() {
             Ok(client) if client.is_simulated() => Err(RpcError::Unsupported(needs_sockets)),
             Err(RpcError::Unsupported(_)) => Err(RpcError::Unsupported(needs_sockets)),
@@ -134,14 +135,18 @@ impl<P> Call<P> {
     fn any_client(&self) -> Result<NodeClient, RpcError> {
         let nodes = &self.server.nodes;
         if nodes.is_empty() {
-            return Err(RpcError::Unsupported("this method needs all nodes in one process: omit --processes"));
+            return Err(RpcError::Unsupported(
+                "this method needs all nodes in one process: omit --processes when you start the cluster",
+            ));
         }
-        // Without a name, this saves a snapshot.
-        let (index, name) = match &self.node {
-            Some(_) => self.node().map(|node| (node.index, node.stable_name().to_owned()))?,
-            None => (0, "the node".to_owned()),
-        };
-        nodes.get(index).ok_or(RpcError::NodeDown(name))
+
+        // A single node needs no snapshot to be found.
+        if self.node.is_none() && self.server.commands.is_none() {
+            return nodes.get(0).ok_or_else(|| RpcError::NodeDown("the node".to_owned()));
+        }
+        let snapshot = self.server.run.snapshot();
+        let node = self.find_node(&snapshot)?;
+        nodes.get(node.index).ok_or_else(|| RpcError::NodeDown(node.stable_name().to_owned()))
     }
 }
 

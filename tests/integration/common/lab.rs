@@ -1,9 +1,11 @@
 //! Small clusters with data directories, whose nodes mine only on request.
 
+use super::TIMEOUT;
 use super::background::{Background, output_of, run_in, start_in};
 use serde_json::Value;
 use std::fs;
 use std::path::Path;
+use std::time::{Duration, Instant};
 
 pub(crate) const ACCOUNT: &str = "abababababababababababababababababababababababababababababababab";
 
@@ -51,5 +53,14 @@ pub(crate) fn copy(from: &Path, to: &Path) {
         } else {
             fs::copy(entry.path(), target).unwrap();
         }
+    }
+}
+
+/// For a process that has no server to ask.
+pub(crate) fn wait_for_file(path: &Path) {
+    let deadline = Instant::now() + TIMEOUT;
+    while !path.exists() {
+        assert!(Instant::now() < deadline, "{} has not appeared", path.display());
+        std::thread::sleep(Duration::from_millis(20));
     }
 }

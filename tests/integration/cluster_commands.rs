@@ -1,0 +1,57 @@
+//! Commands take the directory of a cluster, whether it runs or not, and whichever of its nodes are left.
+
+use crate::common::background::{output_of, result_when, run_in, start_in};
+use crate::common::lab::{self, ACCOUNT, error_of, json_of, up};
+use serde_json::Value;
+
+#[test]
+fn first_remaining_node_stands_for_the_cluster() {
+    let home = lab::home();
+    let home = home.path();
+    let first = up(home, "lab", "lab.toml");
+    output_of(home, "rpc lab_fault 'fault=remove=n0' --node lab");
+    result_when(home, "node_list --node lab", |nodes| nodes[0]["name"] == "n1");
+
+    let pay_and_mine = || {
+        output_of(home, &format!("faucet 5 --to {ACCOUNT} --node lab"));
+        output_of(home, "rpc mining_mine --node lab");
+        output_of(home, &format!("balance {ACCOUNT} --node lab"))
+    };
+    assert_eq!(pay_and_mine(), "5.00\n");
+    drop(first);
+
+    let _resumed = up(home, "lab", "");
+    assert_eq!(pay_and_mine(), "10.00\n");
+    assert_eq!(json_of(home, "status lab --json")["name"], "n1");
+    assert!(error_of(home, "status lab/n0", 2).contains("which has n1, n2"));
+}
+
+#[test]
+fn stopped_cluster_is_described_and_never_stands_for_a_namesake() {
+    let home = lab::home();
+    let home = home.path();
+    drop(up(home, "lab", "lab.toml"));
+    let _other = up(home, "other", "lab.toml");
+    let _namesake = start_in(home, "node 0 --name lab --data-dir namesake --no-mine");
+    output_of(home, "status namesake --wait");
+
+    for line in ["status lab", "status lab/n1", "rpc chain_tip --node lab", &format!("balance {ACCOUNT} --node lab/n2")] {
+        let error = error_of(home, line, 1);
+        assert!(error.contains("isn't running") && error.contains("`rumormill cluster --data-dir lab`"), "{line}: {error}");
+    }
+    assert!(error_of(&home.join("lab"), "status n1", 1).contains("isn't running"));
+
+    let status: Value = serde_json::from_str(&run_in(home, "status lab --json").1).unwrap();
+    assert_eq!((&status["state"], &status["nodes"][2]["name"]), (&"down".into(), &"n2".into()));
+}
+
+#[test]
+fn cluster_without_a_server_is_not_called_stopped() {
+    let home = lab::home();
+    let home = home.path();
+    let _cluster = start_in(home, "cluster lab.toml --data-dir lab --no-rpc");
+    lab::wait_for_file(&home.join("lab/n2/chain.redb"));
+
+    let (code, output, errors) = run_in(home, "status lab");
+    assert!(code == Some(1) && output.is_empty() && errors.contains("started with --no-rpc"), "{output}{errors}");
+}
