@@ -7,6 +7,7 @@ use rumormill_scenario::state::model::{Abilities, LogLevel, Snapshot};
 use rumormill_scenario::state::{EventFold, EventQueue, Incident, Record, RunEvent, RunInfo};
 use rumormill_scenario::{clock_lead, system_time};
 use serde_json::value::RawValue;
+use std::collections::BTreeSet;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock};
 use std::thread::{self, JoinHandle};
@@ -98,6 +99,8 @@ pub struct LiveRun {
     subscribers: broadcast::Sender<EventLine>,
     /// Set if there is a dashboard.
     drawn: OnceLock<SnapshotSlot>,
+    /// The nodes that a cluster doesn't start with. Events can't tell them from those that it is about to start.
+    late_nodes: OnceLock<BTreeSet<u32>>,
     thread: Mutex<Option<JoinHandle<()>>>,
 }
 
@@ -114,12 +117,23 @@ impl LiveRun {
             state: Mutex::new(state),
             subscribers: broadcast::Sender::new(SUBSCRIBER_EVENTS),
             drawn: OnceLock::new(),
+            late_nodes: OnceLock::new(),
             thread: Mutex::default(),
         });
         let follower = Arc::clone(&live);
         let thread = thread::Builder::new().name("run state".into()).spawn(move || follower.follow())?;
         *lock(&live.thread) = Some(thread);
         Ok(live)
+    }
+
+    pub(crate) fn set_late_nodes(&self, nodes: BTreeSet<u32>) {
+        self.late_nodes.get_or_init(|| nodes);
+    }
+
+    /// Whether the run has begun without this node.
+    #[cfg(feature = "rpc")]
+    pub(crate) fn is_late(&self, node: u32) -> bool {
+        self.late_nodes.get().is_some_and(|nodes| nodes.contains(&node))
     }
 
     /// A sink for the nodes' events.

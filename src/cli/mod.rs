@@ -25,6 +25,8 @@ mod status;
 mod stopped;
 mod store;
 mod sweep;
+#[cfg(feature = "rpc")]
+mod wait_time;
 #[cfg(feature = "wallet")]
 mod wallet;
 #[cfg(feature = "rpc")]

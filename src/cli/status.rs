@@ -1,7 +1,7 @@
 //! `rumormill status`: a running node on one screen, and a health check.
 
 use super::remote::TokenArguments;
-use super::{readiness, stopped};
+use super::{readiness, stopped, wait_time};
 use crate::config::values;
 use crate::error::CliError;
 use crate::lookup::roster::Stopped;
@@ -28,15 +28,19 @@ pub(super) struct StatusArguments {
     /// Node to use: a local port, HOST:PORT, a data directory or a name [default: the only one that's running]
     #[arg(value_name = "NODE", group = "which")]
     node: Option<String>,
+    /// The time, in `status NODE --wait TIME`
+    #[arg(value_name = "TIME", hide = true)]
+    second_word: Option<String>,
     /// Same as NODE, for consistency with the other commands
     #[arg(long = "node", value_name = "NODE", group = "which")]
     node_option: Option<String>,
     /// Print JSON
     #[arg(long)]
     json: bool,
-    /// First wait up to this long for the node to answer and finish downloading [default: 1m]
-    #[arg(long, value_name = "TIME", value_parser = values::duration, num_args = 0..=1, default_missing_value = "1m", require_equals = true)]
-    wait: Option<Duration>,
+    /// First wait up to this long until the node, or every running node of the cluster, answers and has caught up [default: 1m]
+    #[arg(long, value_name = "TIME", value_parser = values::duration, num_args = 0..=1, require_equals = true)]
+    #[expect(clippy::option_option, reason = "clap's type for an option whose value is optional")]
+    wait: Option<Option<Duration>>,
     /// Stop listing a node that isn't running, here and in `watch`, until it starts again
     #[arg(long, requires = "which", conflicts_with_all = ["json", "wait"])]
     dismiss: bool,
@@ -80,15 +84,32 @@ struct Peer {
     trouble: Option<String>,
 }
 
+impl StatusArguments {
+    /// The node, and how long to wait for it.
+    fn node_and_wait(&self) -> Result<(Option<&str>, Option<Duration>), CliError> {
+        let mut words: Vec<&str> = self.node.iter().chain(&self.second_word).map(String::as_str).collect();
+        let wait = match self.wait {
+            Some(None) => Some(wait_time::take(&mut words)?),
+            wait => wait.flatten(),
+        };
+
+        if let [_, extra] = words[..] {
+            let error = format!("unexpected argument {extra:?}: name one node, and write a time with its unit, as in --wait=30s");
+            return Err(CliError::Usage(error));
+        }
+        Ok((words.pop().or(self.node_option.as_deref()), wait))
+    }
+}
+
 pub(super) fn run(arguments: &StatusArguments) -> Result<ExitCode, CliError> {
-    let node = arguments.node.as_deref().or(arguments.node_option.as_deref());
+    let (node, wait) = arguments.node_and_wait()?;
     if arguments.dismiss {
         return stopped::dismiss(node.unwrap_or_default());
     }
 
     let token = arguments.token.read()?;
     start_runtime(1)?.block_on(async {
-        let client = match arguments.wait {
+        let client = match wait {
             Some(limit) => readiness::wait(node, token, limit).await?,
             None => match Client::connect(node, token).await {
                 Ok(client) => client,
@@ -107,7 +128,7 @@ pub(super) fn run(arguments: &StatusArguments) -> Result<ExitCode, CliError> {
         } else {
             report(&parsed, &client, &crashed).await
         });
-        Ok(if parsed.healthy || arguments.wait.is_some() { ExitCode::SUCCESS } else { ExitCode::FAILURE })
+        Ok(if parsed.healthy || wait.is_some() { ExitCode::SUCCESS } else { ExitCode::FAILURE })
     })
 }
 

@@ -150,6 +150,10 @@ impl Local {
 }
 
 impl Found {
+    pub(crate) fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+
     pub(crate) fn servers(self) -> Vec<AddressFile> {
         self.0.into_iter().filter_map(|local| local.server).collect()
     }

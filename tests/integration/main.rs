@@ -42,3 +42,4 @@ mod stopped_nodes;
 mod stored_chain;
 mod stories;
 mod sweep;
+mod waiting;

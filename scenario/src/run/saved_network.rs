@@ -44,6 +44,11 @@ impl SavedNetwork {
         self.nodes.iter().map(|node| if node.state == Membership::Runs { node.port } else { None }).collect()
     }
 
+    /// The nodes that had yet to join.
+    pub fn late_nodes(&self) -> BTreeSet<u32> {
+        (0..).zip(&self.nodes).filter(|(_, node)| node.state == Membership::Waits).map(|(index, _)| index).collect()
+    }
+
     /// Whether a run of this preset can have saved it.
     pub fn fits(&self, preset: &Preset) -> bool {
         let count = u32::try_from(self.nodes.len()).unwrap_or(u32::MAX);

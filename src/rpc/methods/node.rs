@@ -9,7 +9,7 @@ use rumormill_node::net::{MiningError, NodeClient, node_time};
 use rumormill_node::proto::{Command, Mining, State};
 use rumormill_scenario::limits::{DEFAULT_FEE, MAX_TRIES};
 use rumormill_scenario::state::diagnosis::{self, Assessment};
-use rumormill_scenario::state::model::{Node, Severity, Snapshot, SyncPhase};
+use rumormill_scenario::state::model::{Node, NodeState, Severity, Snapshot, SyncPhase};
 use rumormill_scenario::values::format;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -55,6 +55,8 @@ struct NodeSummary {
     address: String,
     /// What matters most about it, in the word of the dashboard, such as `in sync`, `alone` or `bad links`.
     condition: &'static str,
+    /// Whether it has yet to start because its cluster has begun without it.
+    joins_later: bool,
 }
 
 async fn list(call: Call<NoParameters>) -> Result<Vec<NodeSummary>, RpcError> {
@@ -68,6 +70,7 @@ async fn list(call: Call<NoParameters>) -> Result<Vec<NodeSummary>, RpcError> {
         peers: ready_peers(node),
         address: node.address.clone(),
         condition: assessment.condition(node).word(),
+        joins_later: node.state == NodeState::Starting && call.server.run.is_late(node.index),
     };
     Ok(snapshot.nodes.iter().map(line).collect())
 }

@@ -38,7 +38,7 @@ impl RunningCluster {
         shutdown: &Shutdown,
     ) -> Result<Self, CliError> {
         let (sender, commands) = channel();
-        let rpc = start_rpc(settings, site, backend.as_ref(), &session, sender.clone())?;
+        let rpc = start_rpc(settings, plan, site, backend.as_ref(), &session, sender.clone())?;
 
         let abilities = supported_controls(plan.preset.engine, settings.readonly);
         // The run may have ended already.
@@ -85,12 +85,14 @@ impl RunningCluster {
 
 fn start_rpc(
     settings: &ClusterSettings<'_>,
+    plan: &ClusterPlan<'_>,
     site: &Site,
     backend: &dyn Backend,
     session: &Session,
     commands: Sender<CommandRequest>,
 ) -> Result<Option<RpcServer>, CliError> {
     let Some((server, run)) = settings.rpc.zip(session.outputs.state.clone()) else { return Ok(None) };
+    run.set_late_nodes(site.earlier_network().map_or_else(|| plan.scenario.late.clone(), |network| network.late_nodes()));
 
     let context = rpc::Context {
         run,

@@ -1,0 +1,49 @@
+//! Reads the time of `status --wait` even if a space has taken the place of the `=`.
+//!
+//! The time is optional, so the word after `--wait` is a NODE to the parser, as in `status --wait 8081`. If that word is meant as a time,
+//! the command would wait a minute for a node called `30s`.
+
+use crate::config::values;
+use crate::error::CliError;
+use crate::lookup::{self, Query};
+use std::time::{Duration, Instant};
+
+const DEFAULT: Duration = Duration::from_secs(60);
+/// A number below this is more likely a time without its unit than a port.
+const USUAL_PORTS: u16 = 1_024;
+/// How long a node on a lower port gets to appear.
+const LOW_PORT_PATIENCE: Duration = Duration::from_secs(3);
+
+/// Takes the time from among the words that follow no option, for a `--wait` without one.
+pub(super) fn take(words: &mut Vec<&str>) -> Result<Duration, CliError> {
+    for (position, word) in words.iter().enumerate().rev() {
+        if let Ok(time) = values::duration(word)
+            && !is_known(word)
+        {
+            words.remove(position);
+            return Ok(time);
+        }
+    }
+
+    match words.as_slice() {
+        [word] if word.parse::<u16>().is_ok_and(|port| port < USUAL_PORTS) && !appears(word) => Err(CliError::Usage(format!(
+            "--wait: none of your nodes has port {word}. For a time, write --wait={word}s; to wait for that port, add --wait=1m"
+        ))),
+        _ => Ok(DEFAULT),
+    }
+}
+
+fn is_known(node: &str) -> bool {
+    !lookup::find(&Query::node(node)).is_empty()
+}
+
+fn appears(node: &str) -> bool {
+    let deadline = Instant::now() + LOW_PORT_PATIENCE;
+    while !is_known(node) {
+        if Instant::now() >= deadline {
+            return false;
+        }
+        std::thread::sleep(LOW_PORT_PATIENCE / 30);
+    }
+    true
+}

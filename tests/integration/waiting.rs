@@ -1,0 +1,75 @@
+//! `status --wait` returns once a node or a whole cluster is usable.
+
+use crate::common::background::{output_of, result_when, start_in};
+use crate::common::lab::{self, error_of, json_of, up};
+
+#[test]
+fn all_nodes_of_a_cluster_answer_and_have_its_chain() {
+    let home = lab::home();
+    let home = home.path();
+    let _cluster = up(home, "lab", "lab.toml --set nodes.count=12 --set chain.blocks=20 --set chain.nodes=n0");
+    assert_eq!(json_of(home, "rpc chain_tip --node lab/n11")["height"], 20);
+}
+
+#[test]
+fn nodes_that_are_down_or_join_later_are_not_waited_for() {
+    let home = lab::home();
+    let home = home.path();
+    let first = up(home, "lab", "lab.toml --set nodes.count=4 --set nodes.starts=n0..n2");
+    output_of(home, "rpc lab_fault 'fault=kill=n2' --node lab");
+    result_when(home, "node_list --node lab", |nodes| nodes[2]["state"] == "down");
+    output_of(home, "status lab --wait");
+    assert!(error_of(home, "status lab/n2 --wait=3s", 1).contains("gave up"));
+    drop(first);
+
+    let _resumed = up(home, "lab", "");
+    let nodes = json_of(home, "rpc node_list --node lab");
+    assert_eq!([2, 3].map(|node| &nodes[node]["joins_later"]), [false, true]);
+}
+
+#[test]
+fn timeout_names_the_node_that_lacks_blocks() {
+    let home = lab::home();
+    let home = home.path();
+    let _cluster = up(home, "lab", "lab.toml");
+    output_of(home, "rpc lab_fault 'fault=unlink=n1 to=n2' --node lab");
+    result_when(home, "node_list --node lab", |nodes| nodes[2]["peers"] == 0);
+    output_of(home, "rpc mining_mine blocks=2 --node lab/n1");
+
+    let error = error_of(home, "status lab --wait=5s", 1);
+    assert!(error.contains("still waiting for n2 (alone at block 0, 2 behind)"), "{error}");
+    output_of(home, "status lab/n0 --wait");
+}
+
+#[test]
+fn time_may_follow_a_space() {
+    let home = lab::home();
+    let home = home.path();
+    for line in ["status --wait 1s", "status lab --wait 1s", "status --wait 1s lab"] {
+        assert!(error_of(home, line, 1).contains("gave up after 1 s"), "{line}");
+    }
+    for line in ["status --wait 30", "status lab --wait 30"] {
+        assert!(error_of(home, line, 2).contains("--wait=30s"), "{line}");
+    }
+
+    let _node = start_in(home, "node 0 --name 5s --data-dir first --no-mine");
+    let _other = start_in(home, "node 0 --data-dir second --no-mine");
+    output_of(home, "status first --wait");
+    output_of(home, "status second --wait");
+    assert_eq!(json_of(home, "status --wait 5s --json")["name"], "5s");
+}
+
+#[test]
+fn node_that_cannot_follow_its_peers_is_not_usable() {
+    let home = lab::home();
+    let home = home.path();
+    let _cluster = up(home, "lab", "lab.toml");
+    output_of(home, r#"rpc lab_fault 'fault=clock_skew="-1h", nodes="n2"' --node lab"#);
+    output_of(home, "rpc mining_mine blocks=2 --node lab");
+    result_when(home, "sync_status --node lab/n2", |sync| sync["status"] == "cannot-follow");
+
+    for node in ["lab", "lab/n2"] {
+        let error = error_of(home, &format!("status {node} --wait=5s"), 1);
+        assert!(error.contains("n2 (stuck: its clock is behind"), "{error}");
+    }
+}
