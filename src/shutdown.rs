@@ -10,6 +10,7 @@ use tokio::sync::watch;
 /// Why a run ends. The first reason counts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Reason {
+    /// Ctrl-C, another signal, or `rumormill stop`.
     Signal,
     /// The user quit the dashboard.
     Quit,

@@ -5,7 +5,7 @@ use std::fmt::Write;
 
 /// The subcommands by what users want to do.
 pub(super) const GROUPS: [(&str, &[&str]); 4] = [
-    ("Run", &["node", "cluster", "watch", "status", "rpc", "web"]),
+    ("Run", &["node", "cluster", "watch", "status", "stop", "rpc", "web"]),
     ("Pay", &["wallet", "faucet", "pay", "bump", "cancel", "balance", "history"]),
     ("Experiment", &["lesson", "preset", "protocol", "sweep", "compare", "replay"]),
     ("Tools", &["store", "plot", "completions"]),

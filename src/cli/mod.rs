@@ -22,6 +22,8 @@ mod replay;
 #[cfg(feature = "rpc")]
 mod status;
 #[cfg(feature = "rpc")]
+mod stop;
+#[cfg(feature = "rpc")]
 mod stopped;
 mod store;
 mod sweep;
@@ -107,6 +109,11 @@ enum Subcommand {
     /// and how it ended.
     #[cfg(feature = "rpc")]
     Status(status::StatusArguments),
+    /// Stop a node or a cluster
+    ///
+    /// It shuts down as it does on Ctrl-C. The command returns once its ports and its data directory are free.
+    #[cfg(feature = "rpc")]
+    Stop(stop::StopArguments),
     /// Watch your running nodes on one dashboard
     ///
     /// The nodes can be on this machine or on others. With --listen, anyone on your network can join, such as the students in a
@@ -229,6 +236,8 @@ fn run(
         Subcommand::Sweep(arguments) => sweep::run(&arguments, protocols, &shutdown),
         #[cfg(feature = "rpc")]
         Subcommand::Status(arguments) => status::run(&arguments),
+        #[cfg(feature = "rpc")]
+        Subcommand::Stop(arguments) => stop::run(&arguments),
         #[cfg(feature = "rpc")]
         Subcommand::Watch(arguments) => watch::run(&arguments, shutdown),
         #[cfg(feature = "rpc")]

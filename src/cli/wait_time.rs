@@ -34,7 +34,7 @@ pub(super) fn take(words: &mut Vec<&str>) -> Result<Duration, CliError> {
 }
 
 fn is_known(node: &str) -> bool {
-    !lookup::find(&Query::node(node)).is_empty()
+    !lookup::find(&Query::node(node)).all().is_empty()
 }
 
 fn appears(node: &str) -> bool {

@@ -139,6 +139,20 @@ impl Local {
         own.is_some() && own == Fingerprint::of(directory)
     }
 
+    /// What commands call it.
+    pub(crate) fn name(&self) -> Option<String> {
+        match (&self.server, &self.entry) {
+            (Some(server), _) => Some(server.endpoint.name()),
+            (None, Some(entry)) => Some(entry.source()),
+            (None, None) => Some(self.directory.as_ref()?.display().to_string()),
+        }
+    }
+
+    /// The directory that its process locks: its data directory, or else that on the list of running servers.
+    pub(crate) fn locked_directory(&self) -> Option<&Path> {
+        self.directory.as_deref().or(self.server.as_ref().map(|server| server.folder.as_path()))
+    }
+
     /// How a single node has ended. `None` while its process exists, and if its journal is gone.
     pub(crate) fn stopped(&self) -> Option<Stopped> {
         // The journal alone won't do, because an earlier release doesn't lock it.
@@ -150,8 +164,8 @@ impl Local {
 }
 
 impl Found {
-    pub(crate) fn is_empty(&self) -> bool {
-        self.0.is_empty()
+    pub(crate) fn all(&self) -> &[Local] {
+        &self.0
     }
 
     pub(crate) fn servers(self) -> Vec<AddressFile> {

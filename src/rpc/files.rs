@@ -86,7 +86,7 @@ impl RpcDirectory {
     }
 
     /// The directory with the token; `None` if this user has no writable directory.
-    fn path(&self) -> Option<&Path> {
+    pub(super) fn path(&self) -> Option<&Path> {
         self.data.as_deref().or(self.listed.as_deref())
     }
 

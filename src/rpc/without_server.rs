@@ -3,6 +3,7 @@
 use super::{Context, Endpoint, RpcDirectory};
 use std::io;
 use std::net::SocketAddr;
+use std::path::PathBuf;
 use tokio::net::TcpListener;
 
 pub enum RpcServer {}
@@ -17,6 +18,10 @@ impl RpcServer {
     }
 
     pub fn set_wanted_port(&self, _: u16, _: bool) {
+        match *self {}
+    }
+
+    pub(crate) fn directory(&self) -> Option<PathBuf> {
         match *self {}
     }
 

@@ -27,6 +27,7 @@ pub(crate) mod rpc;
 mod runtime;
 pub(crate) mod signals;
 pub(crate) mod situation;
+pub(crate) mod stop_request;
 
 pub use crate::live_run::{EventLine, LiveRun, RunClock, SNAPSHOT_INTERVAL, SnapshotSlot};
 pub(crate) use plan::SessionPlan;

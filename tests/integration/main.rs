@@ -38,6 +38,7 @@ mod replay;
 mod results;
 mod resumed_cluster;
 mod scripting;
+mod stop;
 mod stopped_nodes;
 mod stored_chain;
 mod stories;

@@ -34,6 +34,7 @@ use std::convert::Infallible;
 use std::io;
 use std::io::ErrorKind;
 use std::net::SocketAddr;
+use std::path::PathBuf;
 use std::pin::pin;
 use std::sync::Arc;
 use tokio::net::TcpListener;
@@ -107,6 +108,11 @@ impl RpcServer {
             // Nobody could know it otherwise.
             None => format!("JSON-RPC on http://{}, with the token {}, which cannot be stored", self.address, self.token),
         }
+    }
+
+    /// The directory with its token: the data directory, or else a temporary one.
+    pub(crate) fn directory(&self) -> Option<PathBuf> {
+        Some(lock(&self.binding.directory).as_ref()?.path()?.to_owned())
     }
 
     /// Removes the files in which clients find the server.

@@ -6,7 +6,7 @@ use super::{ClusterSettings, backend};
 use crate::error::CliError;
 use crate::output::write_stderr;
 use crate::session::invitation::Invitation;
-use crate::session::{RunClock, Session, signals};
+use crate::session::{RunClock, Session, signals, stop_request};
 use crate::shutdown::Shutdown;
 use rumormill_scenario::{Backend, Preset};
 use std::io::IsTerminal;
@@ -26,6 +26,10 @@ pub(super) fn open(
     site: &Site,
     shutdown: &Shutdown,
 ) -> Result<OpenCluster, CliError> {
+    if let Some(path) = site.path() {
+        stop_request::listen(path, shutdown.clone())?;
+    }
+
     let backend = open_backend(settings, preset, site, shutdown)?;
     let invitation = backend.start_ms().and_then(|start_ms| Invitation::new(preset, start_ms, site.path(), site.realm()));
     let session = open_session(plan, backend.as_ref(), invitation.as_ref())?;

@@ -8,9 +8,9 @@ use super::site::Site;
 use super::verdict::RunResult;
 use crate::error::CliError;
 use crate::rpc::{self, RpcServer};
-use crate::session::Session;
 use crate::session::invitation::Invitation;
 use crate::session::rpc::start_for_cluster;
+use crate::session::{Session, stop_request};
 use crate::shutdown::{Reason, Shutdown};
 use rumormill_scenario::preset::TimelineEntry;
 use rumormill_scenario::run::SavePreset;
@@ -39,6 +39,9 @@ impl RunningCluster {
     ) -> Result<Self, CliError> {
         let (sender, commands) = channel();
         let rpc = start_rpc(settings, plan, site, backend.as_ref(), &session, sender.clone())?;
+        if site.directory.is_none() {
+            stop_request::listen_beside(rpc.as_ref(), shutdown.clone())?;
+        }
 
         let abilities = supported_controls(plan.preset.engine, settings.readonly);
         // The run may have ended already.

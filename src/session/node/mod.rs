@@ -76,7 +76,7 @@ async fn run_steps(
     let session = SessionPlan::new(&arguments.display, arguments.record.as_deref());
     let plan = StartPlan::new(configuration, kind, session);
 
-    let (home, mut session) = open::open(&plan)?;
+    let (home, mut session) = open::open(&plan, shutdown)?;
 
     let starting = start::start(&plan, home, protocols, &mut session, shutdown);
     let mut running = match unless_shut_down(shutdown, starting).await {

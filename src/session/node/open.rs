@@ -7,7 +7,8 @@ use crate::error::CliError;
 use crate::output::write_stderr;
 use crate::session::journal::{self, JournalWriter};
 use crate::session::log::{self, EventLog, LogGuard};
-use crate::session::{RunClock, Session, invitation};
+use crate::session::{RunClock, Session, invitation, stop_request};
+use crate::shutdown::Shutdown;
 use rumormill_node::chain::{KeyPair, NodeId};
 use rumormill_node::net::limits::{PENDING_DIALS, PENDING_INBOUND};
 use rumormill_node::net::open_files;
@@ -35,7 +36,7 @@ pub(super) struct NodeSession {
     journal: Option<JournalWriter>,
 }
 
-pub(super) fn open(plan: &StartPlan<'_>) -> Result<(Home, NodeSession), CliError> {
+pub(super) fn open(plan: &StartPlan<'_>, shutdown: &Shutdown) -> Result<(Home, NodeSession), CliError> {
     let mut failures = PartFailures::default();
     for failure in &plan.failures {
         failures.add(failure.part, failure.error.clone());
@@ -45,6 +46,9 @@ pub(super) fn open(plan: &StartPlan<'_>) -> Result<(Home, NodeSession), CliError
     }
 
     let home = Home::open(&plan.location)?;
+    if let Some(path) = home.path() {
+        stop_request::listen(path, shutdown.clone())?;
+    }
 
     // They are read before this run adds to the log.
     let last_lines = home.path().map(log::last_lines).unwrap_or_default();

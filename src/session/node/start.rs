@@ -10,7 +10,7 @@ use crate::rpc::{self, RpcServer};
 use crate::session::log::LogGuard;
 use crate::session::rpc::{claim_peer_port, public_address, start_for_node};
 use crate::session::situation::SituationArguments;
-use crate::session::thread_count;
+use crate::session::{stop_request, thread_count};
 use crate::shutdown::Shutdown;
 use rumormill_node::Node;
 use rumormill_node::capture::Scope;
@@ -61,10 +61,10 @@ pub(super) async fn start(
     let node = builder.spawn().await.map_err(|error| start_error(&error))?;
 
     let rpc = start_rpc(plan, &node, session, directory.as_deref())?;
-    if let Some(directory) = directory
-        && rpc.is_some()
-    {
-        add_to_roster(plan, &node, directory);
+    match directory {
+        Some(directory) if rpc.is_some() => add_to_roster(plan, &node, directory),
+        Some(_) => {}
+        None => stop_request::listen_beside(rpc.as_ref(), shutdown.clone())?,
     }
     session.failures.report_to(&node, session.log.as_ref());
 

@@ -1,0 +1,165 @@
+//! `rumormill stop`: stops a node or a cluster, and waits until it has ended.
+
+use crate::error::CliError;
+use crate::lookup::{self, ClusterPath, Local, Query, is_in_use};
+use crate::output::write_stdout;
+use crate::rpc::client::{Client, ClientError};
+use crate::rpc::read_line;
+use crate::session::start_runtime;
+use crate::session::stop_request::STOP_FILE;
+use rumormill_node::store::limits::LOCK_FILE;
+use rumormill_node::util::sanitize;
+use rumormill_scenario::values::{format, shell};
+use std::fs::{self, File};
+use std::path::{Path, PathBuf};
+use std::process::ExitCode;
+use std::time::{Duration, Instant};
+
+const POLL: Duration = Duration::from_millis(20);
+/// How long a process may take to notice the request.
+const ANSWER_TIMEOUT: Duration = Duration::from_secs(10);
+/// How long it may then take to end.
+const END_TIMEOUT: Duration = Duration::from_secs(60);
+
+#[derive(Debug, clap::Args)]
+#[command(after_help = EXAMPLES)]
+pub(super) struct StopArguments {
+    /// Node or cluster to stop: a local port, a data directory or a name [default: the only one that's running]
+    #[arg(value_name = "NODE", group = "which")]
+    node: Option<String>,
+    /// Same as NODE, for consistency with the other commands
+    #[arg(long = "node", value_name = "NODE", group = "which")]
+    node_option: Option<String>,
+}
+
+const EXAMPLES: &str = "\
+Examples:
+  Stop the node on port 8081, or the cluster in the directory lab:
+    rumormill stop 8081
+    rumormill stop lab
+
+The exit code is 0 once its ports and its directory are free, even if it had stopped already.";
+
+pub(super) fn run(arguments: &StopArguments) -> Result<ExitCode, CliError> {
+    let node = arguments.node.as_deref().or(arguments.node_option.as_deref());
+    let target = match node {
+        Some(node) => Target::named(node)?,
+        None => Target::only_running(lookup::find(&Query::Any).all())?.ok_or(ClientError::NoNode)?,
+    };
+
+    let was_running = is_in_use(&target.directory);
+    // A process that is only just starting discards the request, so it may take a second one.
+    while is_in_use(&target.directory) {
+        target.request_stop()?;
+    }
+    // The processes of a killed cluster's nodes outlive it for a moment.
+    let nodes = ClusterPath::of(&target.directory).map(|cluster| cluster.node_directories()).unwrap_or_default();
+    target.wait_for_end(&|| !nodes.iter().any(|node| is_in_use(node)))?;
+
+    let name = sanitize(&target.name);
+    write_stdout(&if was_running { format!("{name} has stopped\n") } else { format!("{name} isn't running\n") });
+    Ok(ExitCode::SUCCESS)
+}
+
+/// A node or a cluster of the user's.
+struct Target {
+    name: String,
+    /// The one that its process keeps locked.
+    directory: PathBuf,
+}
+
+impl Target {
+    fn of(local: &Local) -> Option<Self> {
+        Some(Self { name: local.name()?, directory: local.locked_directory()?.to_owned() })
+    }
+
+    fn named(node: &str) -> Result<Self, CliError> {
+        let in_directory = |directory: &Path| Self { name: node.to_owned(), directory: directory.to_owned() };
+        match Query::cluster(node) {
+            Some(ClusterPath { directory, member: None }) => return Ok(in_directory(&directory)),
+            Some(ClusterPath { directory, member: Some(_) }) => return Err(part_of_cluster(node, &directory.to_string_lossy())),
+            None => {}
+        }
+
+        let found = lookup::find(&Query::node(node));
+        if let Some(running) = Self::only_running(found.all())? {
+            return Ok(in_directory(&running.directory));
+        }
+
+        // A node that has stopped may have left its name or its port to one that can't be stopped from here.
+        let error = match start_runtime(1)?.block_on(Client::connect(Some(node), None)) {
+            Ok(client) if client.member.is_some() => return Err(part_of_cluster(node, &client.endpoint.name())),
+            Ok(_) | Err(ClientError::Token { .. }) => {
+                return Err(CliError::Runtime(sanitize(&format!(
+                    "{node} isn't one of your nodes on this machine. Stop it where it runs"
+                ))));
+            }
+            Err(error) => error,
+        };
+
+        let mut directories = found.all().iter().filter_map(Local::locked_directory);
+        let stopped = directories.find(|directory| directory.join(LOCK_FILE).exists());
+        Ok(in_directory(stopped.ok_or(error)?))
+    }
+
+    fn only_running(found: &[Local]) -> Result<Option<Self>, ClientError> {
+        // The directory of a node that has ended may be in use by something else.
+        let alive = found.iter().filter(|local| local.stopped().is_none());
+        let mut running: Vec<Self> = alive.filter_map(Self::of).filter(|target| is_in_use(&target.directory)).collect();
+        if running.len() > 1 {
+            return Err(ClientError::SeveralNodes(running.into_iter().map(|target| target.name).collect()));
+        }
+        Ok(running.pop())
+    }
+
+    /// The steps are described in [`crate::session::stop_request`].
+    fn request_stop(&self) -> Result<(), CliError> {
+        let path = self.directory.join(STOP_FILE);
+        let request = match File::create(&path) {
+            Ok(request) => request,
+            // A temporary directory goes with its process.
+            Err(_) if !is_in_use(&self.directory) => return Ok(()),
+            Err(error) => return Err(self.failure(&format!("cannot create {}: {error}", path.display()))),
+        };
+
+        let is_answered = wait_until(ANSWER_TIMEOUT, &|| !path.exists() || !is_in_use(&self.directory));
+        // It is gone unless the process has ended by itself, or hasn't answered.
+        let _ = fs::remove_file(&path);
+        if !is_answered {
+            return Err(self.failure("it doesn't respond, so it's frozen or of an earlier release"));
+        }
+        self.wait_for_end(&|| request.try_lock_shared().is_ok())
+    }
+
+    fn wait_for_end(&self, has_ended: &dyn Fn() -> bool) -> Result<(), CliError> {
+        if wait_until(END_TIMEOUT, has_ended) {
+            return Ok(());
+        }
+        Err(self.failure(&format!("it's still shutting down after {}", format::duration(END_TIMEOUT))))
+    }
+
+    fn failure(&self, reason: &str) -> CliError {
+        let process = read_line(&self.directory.join(LOCK_FILE)).map(|id| format!(". Its process id is {id}"));
+        CliError::Runtime(sanitize(&format!("cannot stop {}: {reason}{}", self.name, process.unwrap_or_default())))
+    }
+}
+
+fn part_of_cluster(node: &str, cluster: &str) -> CliError {
+    let stop = shell::join(&["rumormill", "stop", cluster]);
+    let kill = shell::join(&["rumormill", "rpc", "lab_kill", "--node", node]);
+    CliError::Usage(sanitize(&format!(
+        "{node} is part of a cluster. Stop all of it with `{stop}`, or kill this node with `{kill}`"
+    )))
+}
+
+/// Returns whether the condition has come true in time.
+fn wait_until(limit: Duration, condition: &dyn Fn() -> bool) -> bool {
+    let deadline = Instant::now() + limit;
+    while !condition() {
+        if Instant::now() >= deadline {
+            return false;
+        }
+        std::thread::sleep(POLL);
+    }
+    true
+}
