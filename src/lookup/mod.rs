@@ -40,7 +40,6 @@ pub(crate) use query::Query;
 use crate::rpc::{AddressFile, Endpoint, Fingerprint};
 use roster::Stopped;
 use rumormill_node::proto::Time;
-use rumormill_node::store::DiskStore;
 use std::path::{Path, PathBuf};
 
 /// One of the user's nodes or clusters, as far as files describe it.
@@ -194,10 +193,5 @@ impl Found {
         let mut crashed: Vec<Stopped> = self.0.iter().filter_map(Local::stopped).collect();
         crashed.retain(|node| !node.is_clean && !node.has_expired(now) && !taken.contains(&node.entry.source()));
         crashed
-    }
-
-    /// The first data directory that has a node's chain.
-    pub(crate) fn chain_directory(self) -> Option<PathBuf> {
-        self.0.into_iter().filter_map(|local| local.directory).find(|directory| DiskStore::exists(directory))
     }
 }

@@ -1,5 +1,7 @@
 //! `rumormill store`: checks, compacts and resets the stored chain of a node.
 
+use crate::common::background::{output_of, run_in};
+use crate::common::lab::{self, error_of, json_of, up};
 use crate::common::released::released;
 use crate::common::{rumormill, run};
 use flate2::read::GzDecoder;
@@ -62,4 +64,50 @@ fn reset_deletes_nothing_and_says_what_the_node_forgets() {
 
     fs::rename(file("chain.redb.old-1"), file("chain.redb")).unwrap();
     assert_eq!(store(&["check"], directory.path()).1, "the chain is intact: 17 blocks up to height 15\n");
+}
+
+#[test]
+fn cluster_is_maintained_as_a_whole_or_node_by_node() {
+    let home = lab::home();
+    let home = home.path();
+    let cluster = up(home, "lab", "lab.toml");
+    output_of(home, "rpc mining_mine blocks=2 --node lab");
+    output_of(home, "status lab --wait");
+    for line in ["store check lab", "store reset lab/n1"] {
+        let error = error_of(home, line, 1);
+        assert!(error.contains("`rumormill stop lab`") && !error.contains("--data-dir"), "{line}: {error}");
+    }
+    output_of(home, "stop lab");
+    drop(cluster);
+
+    let intact = "the chain is intact: 2 blocks up to height 2\n";
+    assert_eq!(output_of(home, "store check lab/n1"), intact);
+    assert_eq!(output_of(home, "store compact lab").lines().count(), 3);
+    assert_eq!(output_of(home, "store clear-finality lab/n0"), "no block is final\n");
+
+    fs::remove_dir_all(home.join("lab/n0")).unwrap();
+    fs::write(home.join("lab/n1/chain.redb"), "damaged").unwrap();
+    let (code, output, errors) = run_in(home, "store check lab");
+    assert_eq!((code, output), (Some(1), format!("n2: {intact}")));
+    assert!(errors.contains("`rumormill store reset lab/n1`"), "{errors}");
+
+    output_of(home, "store reset lab/n1");
+    let _resumed = up(home, "lab", "");
+    assert_eq!(json_of(home, "rpc chain_tip --node lab")["height"], 2);
+}
+
+#[test]
+fn reset_works_whatever_is_damaged() {
+    let home = lab::home();
+    let home = home.path();
+    drop(up(home, "lab", "lab.toml"));
+    fs::write(home.join("lab/cluster.json"), "{").unwrap();
+    fs::write(home.join("lab/n0/chain.redb"), "").unwrap();
+    fs::remove_file(home.join("lab/n1/chain.redb")).unwrap();
+    fs::create_dir(home.join("lab/n1/chain.redb")).unwrap();
+
+    output_of(home, "store reset lab");
+    for node in ["n0", "n1", "n2"].map(|node| home.join("lab").join(node)) {
+        assert!(!node.join("chain.redb").exists() && node.join("chain.redb.old-1").exists(), "{}", node.display());
+    }
 }

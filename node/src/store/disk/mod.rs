@@ -28,7 +28,8 @@ pub struct DiskStore {
     database: RefCell<(Opener, Option<Database>)>,
     path: PathBuf,
     mark: ChainMark,
-    genesis_root: Hash256,
+    /// `None` if only the file tells which chain it has.
+    genesis_root: Option<Hash256>,
     /// What the file contains, to which the next batch is written as the difference. `None` if it must be read first: it was not
     /// loaded yet, or a commit failed and may have been written.
     committed: Option<Committed>,
@@ -75,6 +76,17 @@ impl DiskStore {
             sync_directory(directory).map_err(io_error)?;
         }
         Self::with_opener(Box::new(move || file::open(&file, false)), directory, spec)
+    }
+
+    /// Opens the database in a directory, whichever chain it contains. Creates nothing.
+    pub fn open_existing(directory: &Path) -> Result<Self, StoreError> {
+        let file = directory.join(CHAIN_FILE);
+        let unknown = ChainMark { chain: ChainId(0), genesis: BlockId::default() };
+        let mut store = Self::unopened(Box::new(move || file::open(&file, false)), directory, unknown);
+
+        let mark = store.run(|store, database| store.read_mark(database))?;
+        store.mark = mark.ok_or_else(|| StoreError::Damaged("it names no chain".to_owned()))?;
+        Ok(store)
     }
 
     /// What the user should know if an earlier version wrote the file.
@@ -158,16 +170,21 @@ impl DiskStore {
     /// Uses the database of `opener`. `path` appears in errors.
     pub(super) fn with_opener(opener: Opener, path: &Path, spec: &ChainSpec) -> Result<Self, StoreError> {
         let (genesis, state) = spec.genesis();
-        let store = Self {
-            database: RefCell::new((opener, None)),
-            path: path.to_owned(),
-            mark: ChainMark { chain: spec.chain, genesis: genesis.id() },
-            genesis_root: state.root(),
-            committed: None,
-            upgraded_from: Cell::new(None),
-        };
+        let mut store = Self::unopened(opener, path, ChainMark { chain: spec.chain, genesis: genesis.id() });
+        store.genesis_root = Some(state.root());
         store.run(|store, database| store.check_mark(database))?;
         Ok(store)
+    }
+
+    fn unopened(opener: Opener, path: &Path, mark: ChainMark) -> Self {
+        Self {
+            database: RefCell::new((opener, None)),
+            path: path.to_owned(),
+            mark,
+            genesis_root: None,
+            committed: None,
+            upgraded_from: Cell::new(None),
+        }
     }
 
     /// Runs `work` on the database, which it opens first if necessary. Closes the database after an error, since redb rejects all
@@ -193,10 +210,19 @@ impl DiskStore {
 
     /// Checks that the file contains this chain. Writes the mark to a new file.
     fn check_mark(&self, database: &Database) -> Result<(), DatabaseFailure> {
+        match self.read_mark(database)? {
+            None => self.write_mark(database),
+            Some(found) if found == self.mark => Ok(()),
+            Some(found) => Err(StoreError::OtherChain { path: self.path.clone(), found, expected: self.mark }.into()),
+        }
+    }
+
+    /// `None` for a new file. Fails if this version can't read its format.
+    fn read_mark(&self, database: &Database) -> Result<Option<ChainMark>, DatabaseFailure> {
         let read = database.begin_read()?;
         let meta = match read.open_table(META) {
             Ok(meta) => meta,
-            Err(TableError::TableDoesNotExist(_)) => return self.write_mark(database),
+            Err(TableError::TableDoesNotExist(_)) => return Ok(None),
             Err(error) => return Err(error.into()),
         };
         let path = self.path.clone();
@@ -210,8 +236,7 @@ impl DiskStore {
         self.upgraded_from.set(Some(format).filter(|format| *format < FORMAT));
         let chain = ChainId(read_u32(&meta, "chain")?);
         let genesis = read_id(&meta, "genesis")?.ok_or_else(|| damaged("the genesis id is missing".to_owned()))?;
-        let (found, expected) = (ChainMark { chain, genesis }, self.mark);
-        if found == expected { Ok(()) } else { Err(StoreError::OtherChain { path, found, expected }.into()) }
+        Ok(Some(ChainMark { chain, genesis }))
     }
 
     fn write_mark(&self, database: &Database) -> Result<(), DatabaseFailure> {
@@ -235,7 +260,7 @@ impl DiskStore {
         };
         let Committed { state, first_block, mut snapshot } = read_committed(database)?;
         let mut headers: Vec<Header> = Vec::new();
-        let mut root = (tip == self.mark.genesis).then_some(self.genesis_root);
+        let mut root = (tip == self.mark.genesis).then(|| self.genesis_root.unwrap_or_else(|| state.root()));
         for entry in read.open_table(HEADERS)?.iter()? {
             let (key, value) = entry?;
             let (id, header) = layout::decode_header(key.value(), value.value())?;

@@ -1,0 +1,222 @@
+//! `rumormill store`: maintains the stored chain of a node, or those of a cluster's nodes, while they don't run.
+
+mod reset;
+
+use crate::config::values::{self, ChainName};
+use crate::config::{NetworkName, chain_spec, data_directories};
+use crate::error::CliError;
+use crate::lookup::ClusterPath;
+use crate::output::{write_stderr, write_stdout};
+use crate::session::cluster_directory::lock_directory;
+use rumormill_node::store::limits::CHAIN_FILE;
+use rumormill_node::store::{DataDirectory, DiskStore, StoreError};
+use rumormill_scenario::values::shell;
+use std::path::{Path, PathBuf};
+use std::process::ExitCode;
+
+#[derive(Debug, clap::Subcommand)]
+pub(super) enum StoreCommand {
+    /// Verify everything that is stored
+    #[command(after_help = "\
+Examples:
+  Check the node on port 8080, or the one with this data directory:
+    rumormill store check
+    rumormill store check ~/nodes/a
+  Check all nodes of the cluster in the directory lab, or one of them:
+    rumormill store check lab
+    rumormill store check lab/n2")]
+    Check(StoreArguments),
+    /// Return the database's unused space to the file system
+    Compact(StoreArguments),
+    /// Forget which block a custom protocol has made final, so that the node may choose any branch again
+    #[command(after_help = "\
+All blocks stay. Correct the protocol first, or it makes the same block final again.
+
+Examples:
+  rumormill store clear-finality --port 8081")]
+    ClearFinality(StoreArguments),
+    /// Move the stored chain aside, so that the node downloads it again. The node keeps its key
+    #[command(after_help = "\
+The node forgets its final block, its pending payments and what its protocols have stored, such as their votes.
+Nothing is deleted: to undo the reset, rename the old file back.
+
+Examples:
+  rumormill store reset --port 8081
+  rumormill store reset ~/nodes/a")]
+    Reset(StoreArguments),
+    /// List what a store contains, for `store reset`
+    #[command(name = reset::CONTENTS_COMMAND, hide = true)]
+    Contents { directory: PathBuf },
+}
+
+#[derive(Debug, clap::Args)]
+pub(super) struct StoreArguments {
+    /// Data directory of a node, of a cluster, or of one of its nodes [default: the one for --port]
+    #[arg(value_name = "DIR")]
+    directory: Option<PathBuf>,
+    /// Port of the node
+    #[arg(long, value_name = "PORT", value_parser = values::port, default_value = "8080")]
+    port: u16,
+    /// Chain that the store must contain [default: any]
+    #[arg(long, value_name = "NAME")]
+    chain: Option<ChainName>,
+    /// Network of the node
+    #[arg(long, value_name = "NAME")]
+    network: Option<NetworkName>,
+}
+
+impl StoreArguments {
+    fn path(&self) -> Result<PathBuf, StoreError> {
+        match &self.directory {
+            Some(path) => Ok(path.clone()),
+            None => Ok(data_directories(self.network.as_ref(), self.port)?.into_iter().next().unwrap_or_default()),
+        }
+    }
+
+    fn open(&self, directory: &DataDirectory) -> Result<DiskStore, StoreError> {
+        match self.chain {
+            Some(chain) => DiskStore::open(directory.path(), &chain_spec(chain, self.network.as_ref())),
+            None => DiskStore::open_existing(directory.path()),
+        }
+    }
+}
+
+pub(super) fn run(command: &StoreCommand) -> Result<ExitCode, CliError> {
+    match command {
+        StoreCommand::Check(arguments) => for_each_store(arguments, &|directory| check(arguments.open(directory)?)),
+        StoreCommand::Compact(arguments) => for_each_store(arguments, &|directory| compact(arguments.open(directory)?)),
+        StoreCommand::ClearFinality(arguments) => {
+            for_each_store(arguments, &|directory| clear_finality(arguments.open(directory)?))
+        }
+        StoreCommand::Reset(arguments) => for_each_store(arguments, &reset::reset),
+        StoreCommand::Contents { directory } => {
+            reset::print_contents(directory)?;
+            Ok(ExitCode::SUCCESS)
+        }
+    }
+}
+
+/// Does something to the store in a directory, and returns the text for the user.
+type Action<'a> = &'a dyn Fn(&DataDirectory) -> Result<String, StoreError>;
+
+/// Acts on each store that the arguments name. One that fails doesn't keep the others from their turn.
+fn for_each_store(arguments: &StoreArguments, action: Action<'_>) -> Result<ExitCode, CliError> {
+    let path = arguments.path().map_err(|error| CliError::Runtime(explain(&error, Path::new(""))))?;
+    let stores = Stores::at(&path)?;
+
+    // A running cluster may start any of its nodes, even one whose directory is free now.
+    let locked = stores.cluster.as_deref().map(lock_directory).transpose();
+    let _cluster = locked.map_err(|error| CliError::Runtime(explain(&error, &path)))?;
+
+    let mut exit_code = ExitCode::SUCCESS;
+    for directory in &stores.directories {
+        let label = stores.label(directory);
+        match lock_directory(directory).and_then(|locked| action(&locked)) {
+            Ok(text) => write_stdout(&format!("{label}{text}")),
+            Err(error) => {
+                write_stderr(format_args!("error: {label}{}", explain(&error, directory)));
+                exit_code = ExitCode::FAILURE;
+            }
+        }
+    }
+    Ok(exit_code)
+}
+
+/// The stores that a path stands for.
+struct Stores {
+    /// The directory of the cluster that they belong to.
+    cluster: Option<PathBuf>,
+    directories: Vec<PathBuf>,
+}
+
+impl Stores {
+    fn at(path: &Path) -> Result<Self, CliError> {
+        let mut stores = match ClusterPath::of(path) {
+            // Earlier releases let a single node move into a cluster's directory.
+            Some(cluster) if cluster.member.is_some() || !has_store(path) => {
+                Self { directories: cluster.node_directories(), cluster: Some(cluster.directory) }
+            }
+            _ => Self { directories: vec![path.to_owned()], cluster: None },
+        };
+
+        stores.directories.retain(|directory| has_store(directory));
+        if stores.directories.is_empty() {
+            return Err(CliError::Usage(format!("DIR: there is no chain in {}", path.display())));
+        }
+        Ok(stores)
+    }
+
+    /// `n2: `, if there are several.
+    fn label(&self, directory: &Path) -> String {
+        match directory.file_name() {
+            Some(name) if self.directories.len() > 1 => format!("{}: ", name.display()),
+            _ => String::new(),
+        }
+    }
+}
+
+/// Whatever has its name counts, so that a reset can move it out of the way.
+fn has_store(directory: &Path) -> bool {
+    directory.join(CHAIN_FILE).symlink_metadata().is_ok()
+}
+
+/// The message for an error with a directory. Those of the library advise `--data-dir`, which only a node and a cluster have.
+fn explain(error: &StoreError, directory: &Path) -> String {
+    match error {
+        StoreError::Locked { path, .. } => {
+            let stop = shell::join(&["rumormill", "stop", &path.to_string_lossy()]);
+            format!("{} is in use by another process. Stop that first, with `{stop}`", path.display())
+        }
+        StoreError::Damaged(reason) => {
+            let reset = shell::join(&["rumormill", "store", "reset", &directory.to_string_lossy()]);
+            format!("the stored chain is damaged: {reason}. Restore a backup, or move the store aside with `{reset}`")
+        }
+        StoreError::NotWritable { path, reason } => format!("cannot write to {}: {reason}. Make it writable", path.display()),
+        StoreError::OtherChain { path, found, expected } => {
+            format!("{} contains another chain: {found} instead of {expected}. Omit --chain", path.display())
+        }
+        StoreError::NewerFormat { path, found, known } => format!(
+            "{} was written by a newer version of rumormill (format {found}; this version reads format {known}). Upgrade",
+            path.display()
+        ),
+        StoreError::NoDataDirectory(reason) => {
+            format!("cannot determine the data directory of this system ({reason}). Name it as DIR")
+        }
+        error => error.to_string(),
+    }
+}
+
+fn check(mut store: DiskStore) -> Result<String, StoreError> {
+    /// A shorter chain is checked too quickly to need a display of its progress.
+    const LONG_CHAIN: usize = 1_000;
+
+    let mut shown = 0;
+    let checked = store.check(|done, all| {
+        let percent = done * 100 / all.max(1);
+        if all >= LONG_CHAIN && percent >= shown + 10 {
+            shown = percent;
+            write_stderr(format_args!("{percent}% of {all} blocks"));
+        }
+    })?;
+    if checked.was_repaired {
+        write_stderr(format_args!("warning: the file was damaged and has been repaired. Its latest changes may be lost"));
+    }
+
+    let missing = match checked.missing {
+        0 => String::new(),
+        missing => format!(", {missing} older blocks are not stored"),
+    };
+    Ok(format!("the chain is intact: {} blocks up to height {}{missing}\n", checked.blocks, checked.height))
+}
+
+fn compact(mut store: DiskStore) -> Result<String, StoreError> {
+    let (before, after) = store.compact()?;
+    Ok(format!("{:.1} MB before, {:.1} MB now\n", before as f64 / 1e6, after as f64 / 1e6))
+}
+
+fn clear_finality(mut store: DiskStore) -> Result<String, StoreError> {
+    Ok(match store.clear_finality()? {
+        Some(id) => format!("block {} is no longer final: the node will follow the branch with the most work\n", id.short()),
+        None => "no block is final\n".to_owned(),
+    })
+}

@@ -1,0 +1,98 @@
+//! `rumormill store reset`: moves a store aside, and says what its node forgets.
+//!
+//! It is the remedy for any damage, and some damage crashes the database library or sends it into a loop. So only a child process
+//! reads the store, and the reset goes on without its answer.
+
+use crate::output::write_stdout;
+use crate::own_path::own_path;
+use rumormill_node::chain::Stored;
+use rumormill_node::small_map::SmallMap;
+use rumormill_node::store::limits::CHAIN_FILE;
+use rumormill_node::store::{DataDirectory, DiskStore, Store, StoreError};
+use rumormill_scenario::values::format::plural;
+use std::io;
+use std::path::Path;
+use std::process::{Command, Stdio};
+use std::sync::mpsc::channel;
+use std::time::Duration;
+
+/// The hidden subcommand of `store` that the child runs.
+pub(super) const CONTENTS_COMMAND: &str = "_contents";
+const CHILD_TIMEOUT: Duration = Duration::from_secs(20);
+
+/// Returns the text for the user.
+pub(super) fn reset(directory: &DataDirectory) -> Result<String, StoreError> {
+    let forgotten = ask_child(directory.path()).unwrap_or_else(|| {
+        as_list(&[
+            "its blocks, which it downloads again if a peer has them".to_owned(),
+            "any final block and any pending payments".to_owned(),
+            format!("anything that its protocols have stored: {VOTES}"),
+        ])
+    });
+
+    let old = directory.set_chain_aside()?;
+    Ok(format!(
+        "moved the store to {}\nThe node keeps its key, its address book and its journal. It forgets:\n{forgotten}\
+         To undo this, stop the node and rename that file to {CHAIN_FILE}.\n",
+        old.display()
+    ))
+}
+
+/// `None` if the store can't be read.
+fn ask_child(directory: &Path) -> Option<String> {
+    let mut command = Command::new(own_path().ok()?);
+    command.args(["store", CONTENTS_COMMAND, "--"]).arg(directory);
+    let mut child = command.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::null()).spawn().ok()?;
+
+    let output = child.stdout.take()?;
+    let (sender, receiver) = channel();
+    // Without a thread, there is no answer.
+    let _ = std::thread::Builder::new().spawn(move || sender.send(io::read_to_string(output)));
+    let answer = receiver.recv_timeout(CHILD_TIMEOUT);
+
+    // It must have let go of the file before that is moved.
+    let _ = child.kill();
+    let _ = child.wait();
+    answer.ok()?.ok().filter(|list| !list.is_empty())
+}
+
+/// What the child does.
+pub(super) fn print_contents(directory: &Path) -> Result<(), StoreError> {
+    let parts = match DiskStore::open_existing(directory)?.load()? {
+        Some(stored) => contents(&stored),
+        None => vec!["nothing, because the store was empty".to_owned()],
+    };
+    write_stdout(&as_list(&parts));
+    Ok(())
+}
+
+fn as_list(parts: &[String]) -> String {
+    let lines: Vec<String> = parts.iter().map(|part| format!("  - {part}\n")).collect();
+    lines.concat()
+}
+
+const VOTES: &str = "a validator may now contradict its earlier votes";
+
+fn contents(stored: &Stored) -> Vec<String> {
+    let blocks = plural(stored.headers.len() as u64, "block", "blocks");
+    let mut parts = vec![format!("{blocks}, which it downloads again if a peer has them")];
+    if let Some(id) = stored.finalized {
+        parts.push(format!("that block {} is final", id.short()));
+    }
+
+    let own = stored.payments.payments.values().filter(|payment| payment.status.is_waiting());
+    let pending = own.count() + stored.payments.mempool.len();
+    if pending > 0 {
+        let payments = plural(pending as u64, "pending payment", "pending payments");
+        parts.push(format!("{payments}, which peers may still mine: check `rumormill history` before you pay again"));
+    }
+
+    let mut values: SmallMap<&str, u64> = SmallMap::new();
+    for (protocol, _) in stored.protocols.keys() {
+        *values.get_or_default(protocol) += 1;
+    }
+    for (protocol, count) in values {
+        parts.push(format!("{} stored by the protocol {protocol:?}: {VOTES}", plural(count, "value", "values")));
+    }
+    parts
+}
