@@ -4,6 +4,7 @@ use crate::config::{NetworkName, data_directories, values};
 use crate::error::CliError;
 use crate::output::progress::{Progress, replace_line};
 use crate::output::{write_stderr, write_stdout};
+use crate::session::cluster_directory::check_room_for_node;
 use crate::session::thread_count;
 use rumormill_node::chain::Plot;
 use rumormill_node::store::plot_file::{PlotFile, RUN_BYTES, compute_run, default_path};
@@ -43,7 +44,10 @@ const LINE_INTERVAL: Duration = Duration::from_secs(5);
 
 pub(super) fn run(arguments: &PlotArguments) -> Result<ExitCode, CliError> {
     let directory = match &arguments.data_dir {
-        Some(path) => DataDirectory::open(path)?,
+        Some(path) => {
+            check_room_for_node(path)?;
+            DataDirectory::open(path)?
+        }
         None => DataDirectory::open_first(&data_directories(arguments.network.as_ref(), arguments.port)?)?,
     };
     let miner = identity::load_or_create(&directory.key_file())?.account_id();

@@ -5,12 +5,13 @@
 
 use crate::error::CliError;
 use crate::lookup::description::{DESCRIPTION_FILE, Description};
+use crate::lookup::{ClusterPath, resume_command};
 use rumormill_node::store::directory::replace_file;
-use rumormill_node::store::limits::LOCK_FILE;
+use rumormill_node::store::limits::{KEY_FILE, LOCK_FILE};
 use rumormill_node::store::{DataDirectory, StoreError};
 use rumormill_node::util::lock;
 use rumormill_scenario::Preset;
-use rumormill_scenario::values::is_system_file;
+use rumormill_scenario::values::{is_system_file, shell};
 use std::path::{Path, PathBuf};
 use std::sync::Mutex;
 use std::time::{Duration, Instant, SystemTime};
@@ -71,6 +72,21 @@ impl ClusterDirectory {
         change(&mut description);
         description.write(&self.path)
     }
+}
+
+/// Refuses a data directory for a single node if a cluster keeps its own files there. One that has a node already stays usable.
+pub(crate) fn check_room_for_node(path: &Path) -> Result<(), CliError> {
+    let Some(cluster) = ClusterPath::of(path) else { return Ok(()) };
+    if !cluster.is_reserved() || path.join(KEY_FILE).exists() {
+        return Ok(());
+    }
+
+    let join = shell::join(&["rumormill", "node", "--cluster", &cluster.directory.to_string_lossy()]);
+    Err(CliError::Usage(format!(
+        "--data-dir {}: it belongs to a cluster. Resume that with `{}`, join it with `{join}`, or choose another directory",
+        path.display(),
+        resume_command(&cluster.directory)
+    )))
 }
 
 /// Locks the directory of a cluster or of one of its nodes. The lock can be taken for a moment by a command that tests it, or by the

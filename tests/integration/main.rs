@@ -14,6 +14,7 @@ mod eclipse;
 mod examples;
 mod foreign_text;
 mod fuzz;
+mod joined_node;
 mod killed_sync;
 mod lessons;
 mod lookup;

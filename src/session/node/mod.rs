@@ -1,6 +1,7 @@
 //! Runs a single node. [`run_steps`] lists the steps, and each has a file.
 
 mod failures;
+mod guest_directory;
 mod open;
 mod plan;
 mod sample_payments;
@@ -32,8 +33,8 @@ pub(crate) struct RunArguments {
     /// start or stop them
     #[arg(long, value_name = "RATE", value_parser = sample_payments::parse_rate, allow_negative_numbers = true)]
     traffic: Option<f64>,
-    /// Join a cluster that runs on sockets, and keep everything in memory. Give its data directory or process id, as shown on its
-    /// dashboard
+    /// Join a cluster that runs on sockets. Give its data directory or process id, as shown on its dashboard. Without --data-dir,
+    /// the node keeps everything in memory
     #[arg(long, value_name = "DIR|PID")]
     cluster: Option<PathBuf>,
     #[command(flatten)]

@@ -1,10 +1,12 @@
 //! Opens what a node needs before it starts: its data directory and key, and all that takes its events.
 
 use super::failures::{LOG, PartFailures};
+use super::guest_directory::{self, Claim};
 use super::plan::{Location, StartPlan};
 use crate::config::data_directories;
 use crate::error::CliError;
 use crate::output::write_stderr;
+use crate::session::cluster_directory::check_room_for_node;
 use crate::session::journal::{self, JournalWriter};
 use crate::session::log::{self, EventLog, LogGuard};
 use crate::session::{RunClock, Session, invitation, stop_request};
@@ -13,7 +15,7 @@ use rumormill_node::chain::{KeyPair, NodeId};
 use rumormill_node::net::limits::{PENDING_DIALS, PENDING_INBOUND};
 use rumormill_node::net::open_files;
 use rumormill_node::proto::{Config, EventSink};
-use rumormill_node::store::{DataDirectory, StoreError, identity};
+use rumormill_node::store::{DataDirectory, identity};
 use rumormill_node::util::lock;
 use rumormill_scenario::state::model::LogLevel;
 use rumormill_scenario::state::{Names, RunEvent, RunInfo, diagnosis, tee};
@@ -45,7 +47,7 @@ pub(super) fn open(plan: &StartPlan<'_>, shutdown: &Shutdown) -> Result<(Home, N
         failures.add(diagnosis::OPEN_FILES, error);
     }
 
-    let home = Home::open(&plan.location)?;
+    let home = open_home(plan, &mut failures)?;
     if let Some(path) = home.path() {
         stop_request::listen(path, shutdown.clone())?;
     }
@@ -71,6 +73,17 @@ pub(super) fn open(plan: &StartPlan<'_>, shutdown: &Shutdown) -> Result<(Home, N
 
     introduce(plan, &shared);
     Ok((home, NodeSession { shared, log, failures, journal }))
+}
+
+fn open_home(plan: &StartPlan<'_>, failures: &mut PartFailures) -> Result<Home, CliError> {
+    let Location::Guest(path) = &plan.location else { return Home::open(&plan.location) };
+    match guest_directory::claim(path, &plan.network)? {
+        Claim::Granted(directory) => Home::in_directory(directory),
+        Claim::Refused(reason) => {
+            failures.add(diagnosis::CONFIGURATION, format!("{reason}, so this node runs in memory, with a new key"));
+            Home::open(&Location::Memory)
+        }
+    }
 }
 
 /// Raises the limit on open files for all of a node's connections.
@@ -100,12 +113,19 @@ fn introduce(plan: &StartPlan<'_>, session: &Session) {
 
 impl Home {
     /// Creates the directory and the key if they are missing.
-    pub(super) fn open(location: &Location) -> Result<Self, StoreError> {
+    pub(super) fn open(location: &Location) -> Result<Self, CliError> {
         let directory = match location {
             Location::Memory => return Ok(Self { directory: None, keys: identity::generate()? }),
-            Location::Directory(path) => DataDirectory::open(path)?,
+            Location::Directory(path) | Location::Guest(path) => {
+                check_room_for_node(path)?;
+                DataDirectory::open(path)?
+            }
             Location::Default { network, port } => DataDirectory::open_first(&data_directories(network.as_ref(), *port)?)?,
         };
+        Self::in_directory(directory)
+    }
+
+    fn in_directory(directory: DataDirectory) -> Result<Self, CliError> {
         let keys = identity::load_or_create(&directory.key_file())?;
         Ok(Self { directory: Some(directory), keys })
     }

@@ -70,6 +70,8 @@ pub(super) struct Network {
 pub(super) enum Location {
     Memory,
     Directory(PathBuf),
+    /// This directory if it suits the cluster that the node joins, and otherwise memory.
+    Guest(PathBuf),
     /// The first free one of the default directories for this network and port.
     Default {
         network: Option<NetworkName>,
@@ -91,8 +93,7 @@ impl<'a> StartPlan<'a> {
         let settings = &configuration.settings;
         let (network, location) = match kind {
             NodeKind::Standalone => (Network::named_by(settings), Location::of(settings)),
-            // The node's own data directory has another chain.
-            NodeKind::InCluster(cluster) => (Network::of_cluster(cluster), Location::Memory),
+            NodeKind::InCluster(cluster) => (Network::of_cluster(cluster), Location::of_guest(settings)),
         };
 
         let rpc = settings.rpc_address();
@@ -186,6 +187,14 @@ impl Location {
             None => Self::Default { network: settings.network.clone(), port: settings.port },
         }
     }
+
+    fn of_guest(settings: &Settings) -> Self {
+        match Self::of(settings) {
+            Self::Directory(path) => Self::Guest(path),
+            // The default directories are for the named chains.
+            _ => Self::Memory,
+        }
+    }
 }
 
 impl Plot {
@@ -269,7 +278,7 @@ mod tests {
     }
 
     #[test]
-    fn cluster_overrides_the_chain_the_transport_and_the_storage() {
+    fn cluster_overrides_the_chain_and_the_transport() {
         let member = (KeyPair::from_seed([1; 32]).node_id(), "n0".to_owned());
         let spec = Arc::new(ChainName::Space.spec());
         let cluster = invitation::Cluster {
@@ -282,7 +291,7 @@ mod tests {
 
         check_plan(NodeKind::InCluster(cluster), "8081 8080 --network monday --data-dir mine", |plan| {
             assert!(Arc::ptr_eq(&plan.network.spec, &spec));
-            assert!(matches!(plan.location, Location::Memory), "{:?}", plan.location);
+            assert!(matches!(&plan.location, Location::Guest(path) if path.ends_with("mine")), "{:?}", plan.location);
             assert_eq!(plan.config.bootstrap, [address(8080), address(9000)]);
 
             let info = plan.run_info(&member.0, Time(0));

@@ -1,0 +1,52 @@
+//! The data directory of a node that joins a cluster. It is used only if it has no chain yet, or that of this very cluster.
+
+use super::plan::Network;
+use crate::rpc::Fingerprint;
+use crate::session::cluster_directory::check_room_for_node;
+use rumormill_node::store::directory::replace_file;
+use rumormill_node::store::text_file::read_text;
+use rumormill_node::store::{DataDirectory, DiskStore, StoreError};
+use std::path::Path;
+
+/// Has the fingerprint of the directory, and the realm in which its node last ran. The store can't tell a cluster from its copy.
+const REALM_FILE: &str = "cluster-realm";
+const MAX_FILE: u64 = 1_024;
+
+pub(super) enum Claim {
+    Granted(DataDirectory),
+    /// Why the node has to run in memory.
+    Refused(String),
+}
+
+pub(super) fn claim(path: &Path, network: &Network) -> Result<Claim, StoreError> {
+    let refused = |reason: &str| Ok(Claim::Refused(format!("--data-dir {}: {reason}", path.display())));
+    if check_room_for_node(path).is_err() {
+        return refused("it belongs to a cluster");
+    }
+    let directory = match DataDirectory::open(path) {
+        Err(StoreError::Locked { .. }) => return refused("it is in use by another process"),
+        result => result?,
+    };
+
+    let fingerprint = Fingerprint::of(path).map(|own| own.as_str().to_owned()).unwrap_or_default();
+    let realm = network.realm.as_deref().unwrap_or_default();
+    if DiskStore::exists(path) {
+        if let Err(StoreError::OtherChain { .. }) = DiskStore::open(path, &network.spec) {
+            return refused("it holds another chain");
+        }
+        if last_realm(path, &fingerprint).is_some_and(|last| last != realm) {
+            return refused("it holds the chain of another copy of this cluster");
+        }
+    }
+
+    // The node also runs on a full disk, where it stores no blocks either.
+    let _ = replace_file(&path.join(REALM_FILE), format!("{fingerprint} {realm}").as_bytes());
+    Ok(Claim::Granted(directory))
+}
+
+/// `None` if the directory has been copied or moved since, as it is along with its cluster. It is then free to join any copy.
+fn last_realm(path: &Path, fingerprint: &str) -> Option<String> {
+    let text = read_text(&path.join(REALM_FILE), MAX_FILE).ok()?;
+    let (written_in, realm) = text.split_once(' ')?;
+    (written_in == fingerprint).then(|| realm.to_owned())
+}
