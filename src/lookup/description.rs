@@ -16,7 +16,7 @@ const FORMAT: u64 = 1;
 pub(crate) const DESCRIPTION_FILE: &str = "cluster.json";
 
 /// The content of [`DESCRIPTION_FILE`]. It has no paths, so that the directory can be moved.
-#[derive(Clone, Serialize, Deserialize)]
+#[derive(Clone, PartialEq, Serialize, Deserialize)]
 pub(crate) struct Description {
     format: u64,
     /// The name of the preset.
@@ -32,13 +32,16 @@ pub(crate) struct Description {
     /// The directory in which the cluster was created. Earlier releases don't write it.
     #[serde(default)]
     origin: Option<Fingerprint>,
+    /// The values of `--protocol`. They only remind the user: a directory may come from anyone, so nothing in it is ever run.
+    #[serde(default)]
+    pub protocols: Vec<String>,
 }
 
 impl Description {
     /// That of a cluster whose nodes have yet to start. `preset` is TOML.
     pub(crate) fn new(directory: &Path, name: String, preset: String, start_ms: u64) -> Self {
         let origin = Fingerprint::of(directory);
-        Self { format: FORMAT, name, start_ms, first_port: None, network: None, preset, origin }
+        Self { format: FORMAT, name, start_ms, first_port: None, network: None, preset, origin, protocols: Vec::new() }
     }
 
     /// What keeps the nodes in this directory apart from those in its copies, which have the same chain, keys and address books.

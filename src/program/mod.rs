@@ -155,6 +155,16 @@ impl Protocols {
         }
     }
 
+    /// Those of the programs, as the user wrote them.
+    pub(crate) fn commands(&self) -> Vec<String> {
+        self.programs.iter().map(|program| program.command.clone()).collect()
+    }
+
+    /// Whether a program of a cluster couldn't be started.
+    pub(crate) fn has_failed_to_start(&self) -> bool {
+        self.failure.get().is_some()
+    }
+
     /// The name of the first program.
     pub(crate) fn name(&self) -> Option<&str> {
         self.programs.first().map(|program| program.name)

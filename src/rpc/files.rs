@@ -17,7 +17,7 @@ use std::path::{Path, PathBuf};
 /// The variable with the token. It replaces the token in the file, so that many nodes can share one.
 pub const TOKEN_VARIABLE: &str = "RUMORMILL_RPC_TOKEN";
 const ADDRESS_FILE: &str = "rpc-address";
-const TOKEN_FILE: &str = "rpc-token";
+pub(crate) const TOKEN_FILE: &str = "rpc-token";
 const LOCK_FILE: &str = "lock";
 /// The address of the node, and its data directory.
 const NODE_FILE: &str = "node";

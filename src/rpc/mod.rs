@@ -24,7 +24,7 @@ mod without_server;
 pub use crate::compat::moved_from_rpc::*;
 #[cfg(feature = "rpc")]
 pub use client::is_server;
-pub(crate) use files::{AddressFile, NodeIdentity};
+pub(crate) use files::{AddressFile, NodeIdentity, TOKEN_FILE};
 pub use files::{Endpoint, RpcDirectory, TOKEN_VARIABLE, new_token, reachable, read_line, token_variable};
 pub(crate) use fingerprint::Fingerprint;
 pub use limits::PORT_OFFSET;

@@ -5,13 +5,16 @@
 
 use crate::error::CliError;
 use crate::lookup::description::{DESCRIPTION_FILE, Description};
-use crate::lookup::{ClusterPath, resume_command};
+use crate::lookup::{ClusterPath, node_directories, resume_command};
+use crate::rpc::TOKEN_FILE;
 use rumormill_node::store::directory::replace_file;
 use rumormill_node::store::limits::{KEY_FILE, LOCK_FILE};
 use rumormill_node::store::{DataDirectory, StoreError};
 use rumormill_node::util::lock;
 use rumormill_scenario::Preset;
+use rumormill_scenario::preset::{Scene, Trigger};
 use rumormill_scenario::values::{is_system_file, shell};
+use std::fs;
 use std::path::{Path, PathBuf};
 use std::sync::Mutex;
 use std::time::{Duration, Instant, SystemTime};
@@ -27,7 +30,17 @@ pub(crate) struct ClusterDirectory {
     /// Its network file is the copy in this directory.
     pub preset: Preset,
     description: Mutex<Description>,
+    before: Before,
     _lock: DataDirectory,
+}
+
+/// How a directory was before this run, and is to be again if the start is refused.
+enum Before {
+    /// It was empty, or it was missing along with these directories, which begin with itself.
+    Unused {
+        missing: Vec<PathBuf>,
+    },
+    Cluster(Box<Description>),
 }
 
 impl ClusterDirectory {
@@ -37,25 +50,31 @@ impl ClusterDirectory {
         if Description::read(path)?.is_none() {
             check_is_empty(path)?;
         }
+        let absolute = std::path::absolute(path).unwrap_or_else(|_| path.to_owned());
+        let missing: Vec<PathBuf> =
+            absolute.ancestors().take_while(|directory| !directory.exists()).map(Path::to_owned).collect();
         let locked = lock_directory(path)?;
-        let description = match Description::read(path)? {
-            Some(description) => description,
-            None => create(path, preset).map_err(CliError::Runtime)?,
+
+        let (description, before) = match Description::read(path)? {
+            Some(description) => (description.clone(), Before::Cluster(Box::new(description))),
+            None => {
+                let created = create(path, preset).inspect_err(|_| remove(path, &missing));
+                (created.map_err(CliError::Runtime)?, Before::Unused { missing })
+            }
         };
 
-        let absolute = std::path::absolute(path).unwrap_or_else(|_| path.to_owned());
         let stored = description.preset(&absolute, &[])?;
-        let network_hash = |preset: &Preset| preset.topology.file().map(|file| file.hash());
-        if portable_text(&stored) != portable_text(preset) || network_hash(&stored) != network_hash(preset) {
-            return Err(CliError::Usage(format!(
-                "--data-dir {}: it has a cluster of another preset, or of other settings ({}, seed {}). To resume that one, omit PRESET, \
-                 --set, --seed and --transport; for a new cluster, choose another directory",
-                path.display(),
-                stored.name,
-                stored.seed
-            )));
+        check_same_cluster(path, &stored, preset)?;
+        Ok(Self { path: absolute, preset: stored, description: Mutex::new(description), before, _lock: locked })
+    }
+
+    /// Takes back what a start has done, after that was refused. Ignores errors, because the user has to hear of the refusal.
+    pub(crate) fn abandon(&self) {
+        match &self.before {
+            Before::Unused { missing } => remove(&self.path, missing),
+            Before::Cluster(earlier) if **earlier != self.description() => _ = earlier.write(&self.path),
+            Before::Cluster(_) => {}
         }
-        Ok(Self { path: absolute, preset: stored, description: Mutex::new(description), _lock: locked })
     }
 
     pub(crate) fn description(&self) -> Description {
@@ -71,6 +90,55 @@ impl ClusterDirectory {
         let mut description = lock(&self.description);
         change(&mut description);
         description.write(&self.path)
+    }
+}
+
+/// Removes the files of a cluster that has never run, and then the directories that were made for it.
+fn remove(path: &Path, made: &[PathBuf]) {
+    for node in node_directories(path) {
+        let _ = fs::remove_dir_all(node);
+    }
+    // In this order, a process that is killed leaves a directory that is still a cluster's, or that counts as empty.
+    for name in [TOKEN_FILE, DESCRIPTION_FILE, NETWORK_FILE, LOCK_FILE] {
+        let _ = fs::remove_file(path.join(name));
+    }
+    for directory in made {
+        let _ = fs::remove_dir(directory);
+    }
+}
+
+/// Refuses to resume a cluster with another preset than its own.
+fn check_same_cluster(path: &Path, stored: &Preset, given: &Preset) -> Result<(), CliError> {
+    let network_hash = |preset: &Preset| preset.topology.file().map(|file| file.hash());
+    if portable_text(&without_notes(stored)) == portable_text(&without_notes(given))
+        && network_hash(stored) == network_hash(given)
+    {
+        return Ok(());
+    }
+    Err(CliError::Usage(format!(
+        "--data-dir {}: it has a cluster of another preset, or of other settings ({}, seed {}). To resume that one, omit PRESET, \
+         --set, --seed and --transport; for a new cluster, choose another directory",
+        path.display(),
+        stored.name,
+        stored.seed
+    )))
+}
+
+/// A preset without what only presents its run, which any release may change in a built-in one.
+fn without_notes(preset: &Preset) -> Preset {
+    let faults = preset.triggers.iter().filter(|trigger| trigger.fault.is_some());
+    let triggers =
+        faults.map(|trigger| Trigger { scene: Scene::default(), name: None, after: None, before: None, ..trigger.clone() });
+    Preset {
+        title: String::new(),
+        about: String::new(),
+        headline: None,
+        speed: None,
+        story: Vec::new(),
+        triggers: triggers.collect(),
+        stage: Vec::new(),
+        main_panel: None,
+        ..preset.clone()
     }
 }
 
@@ -104,7 +172,7 @@ pub(crate) fn lock_directory(path: &Path) -> Result<DataDirectory, StoreError> {
 /// Accepts only what the system or an interrupted [`create`] leaves behind.
 fn check_is_empty(path: &Path) -> Result<(), CliError> {
     let own = [LOCK_FILE.to_owned(), NETWORK_FILE.to_owned(), format!("{NETWORK_FILE}.new"), format!("{DESCRIPTION_FILE}.new")];
-    let names = std::fs::read_dir(path).into_iter().flatten().flatten().map(|entry| entry.file_name());
+    let names = fs::read_dir(path).into_iter().flatten().flatten().map(|entry| entry.file_name());
     match names.filter(|name| !is_system_file(name) && !own.iter().any(|own| name == own.as_str())).min() {
         None => Ok(()),
         Some(name) => Err(CliError::Usage(format!(
@@ -116,7 +184,7 @@ fn check_is_empty(path: &Path) -> Result<(), CliError> {
 
 fn create(path: &Path, preset: &Preset) -> Result<Description, String> {
     if let Some(file) = preset.topology.file() {
-        let copied = std::fs::read(file.path()).and_then(|bytes| replace_file(&path.join(NETWORK_FILE), &bytes));
+        let copied = fs::read(file.path()).and_then(|bytes| replace_file(&path.join(NETWORK_FILE), &bytes));
         copied.map_err(|error| format!("cannot copy {} to {}: {error}", file.path().display(), path.display()))?;
     }
 

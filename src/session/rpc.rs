@@ -56,6 +56,19 @@ pub(crate) enum ClusterServer {
     Default,
 }
 
+impl ClusterServer {
+    /// Refuses a requested port that is in use, before the run creates its recording.
+    pub(crate) fn check_port(self) -> Result<(), CliError> {
+        let Self::Requested(port) = self else { return Ok(()) };
+        bind_tcp(SocketAddr::from((Ipv4Addr::LOCALHOST, port))).map_err(|error| cannot_listen(port, &error))?;
+        Ok(())
+    }
+}
+
+fn cannot_listen(port: u16, error: &std::io::Error) -> CliError {
+    CliError::Runtime(format!("--rpc: cannot listen on port {port}: {error}"))
+}
+
 /// Starts the server of a cluster, and says where it is. `first_port` is that of its first node, if the user has chosen it.
 pub(crate) fn start_for_cluster(
     server: ClusterServer,
@@ -71,8 +84,7 @@ pub(crate) fn start_for_cluster(
 
     let started = match server {
         ClusterServer::Requested(port) => {
-            let failed = |error| CliError::Runtime(format!("--rpc: cannot listen on port {port}: {error}"));
-            let listener = on_loopback(port, false).bind().map_err(failed)?;
+            let listener = on_loopback(port, false).bind().map_err(|error| cannot_listen(port, &error))?;
             let server = RpcServer::start(listener, None, directory, context).map_err(CliError::rpc_files)?;
             write_stderr(format_args!("{}", server.describe()));
             Ok(server)

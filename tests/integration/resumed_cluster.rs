@@ -246,3 +246,71 @@ fn node_is_told_how_to_join_and_finds_the_cluster_again() {
     output_of(home, "rpc mining_mine --node n2");
     nodes.wait("a block of the resumed cluster", |known| known[guest].height() == 3);
 }
+
+#[test]
+fn built_in_preset_resumes_by_name_after_its_notes_have_changed() {
+    let home = tempfile::tempdir().unwrap();
+    let home = home.path();
+    drop(cluster(home, "hello --duration 1h"));
+
+    let file = home.join("lab/cluster.json");
+    let mut description: Value = serde_json::from_slice(&fs::read(&file).unwrap()).unwrap();
+    let mut preset: toml::Table = description["preset"].as_str().unwrap().parse().unwrap();
+    let notes =
+        "about = 'Old words.'\nheadline = 'Old.'\ntimeline = [{ at = '1s', note = 'Old.' }, { when = 'height', note = 'Old.' }]";
+    preset.extend(notes.parse::<toml::Table>().unwrap());
+    description["preset"] = preset.to_string().into();
+    fs::write(file, description.to_string()).unwrap();
+
+    let (code, _, errors) = run_in(home, "cluster hello --data-dir lab --headless --duration 1s");
+    assert!(code != Some(2) && !errors.contains("error"), "{errors}");
+}
+
+#[test]
+fn refused_start_leaves_nothing_behind() {
+    let home = home_with_preset();
+    let home = home.path();
+    fs::create_dir(home.join("empty")).unwrap();
+    let taken = TcpListener::bind("127.0.0.1:0").unwrap();
+    let port = taken.local_addr().unwrap().port();
+    let refusals = [
+        format!("--port {port}"),
+        format!("--rpc={port} --record run.jsonl"),
+        "--record missing/run.jsonl".to_owned(),
+        "--protocol no-such-program".to_owned(),
+    ];
+
+    for directory in ["new/lab", "empty"] {
+        for arguments in &refusals {
+            let (code, _, errors) = run_in(home, &format!("cluster quiet.toml --data-dir {directory} --headless {arguments}"));
+            assert!(matches!(code, Some(1 | 2)), "{arguments}: {errors}");
+            let entries = [home, &home.join("empty")].map(|directory| fs::read_dir(directory).unwrap().count());
+            assert_eq!(entries, [2 + usize::from(home.join("rumormill").exists()), 0], "{directory} {arguments}");
+        }
+    }
+
+    let first = cluster(home, "quiet.toml");
+    wait_for_network(home, &[("n0", 1), ("n1", 2), ("n2", 1)], 2);
+    output_of(home, "stop lab");
+    drop(first);
+    for arguments in &refusals {
+        run_in(home, &format!("cluster --data-dir lab --headless {arguments}"));
+    }
+    assert!(output_of(home, "store check lab/n2").contains("up to height 2"));
+    assert!(!run_in(home, "cluster --data-dir lab --headless --duration 1s").2.contains("warning"));
+}
+
+#[test]
+fn forgotten_protocol_gets_a_warning_in_every_run() {
+    let home = home_with_preset();
+    let home = home.path();
+    fs::write(home.join("idle.sh"), r#"while read -r line; do echo '{"do":"done"}'; done"#).unwrap();
+    let warns = |arguments: &str| {
+        let (code, _, errors) = run_in(home, &format!("cluster --data-dir lab quiet.toml --headless --duration 1s {arguments}"));
+        assert_ne!(code, Some(2), "{errors}");
+        errors.contains("warning: this cluster ran with `--protocol 'sh idle.sh'`")
+    };
+
+    let protocol = "--protocol 'sh idle.sh'";
+    assert_eq!([protocol, "", "", protocol].map(warns), [false, true, true, false]);
+}

@@ -54,13 +54,16 @@ pub(crate) fn run(settings: &ClusterSettings<'_>, preset: &Preset, shutdown: &Sh
         Some(_) => ClusterPlan::later_run(settings, preset),
     };
 
-    let opened = open::open(settings, &plan, preset, &site, shutdown)?;
+    let opened = open::open(settings, &plan, preset, &site, shutdown).inspect_err(|_| site.abandon())?;
 
-    let mut cluster = RunningCluster::start(settings, &plan, &site, opened, shutdown)?;
+    let mut cluster = RunningCluster::start(settings, &plan, &site, opened, shutdown).inspect_err(|_| site.abandon())?;
 
     let result = cluster.serve(&plan, &site, shutdown);
 
     let last_snapshot = cluster.stop();
+    if settings.protocols.has_failed_to_start() {
+        site.abandon();
+    }
     verdict::report(settings, &plan, &result, last_snapshot.as_deref(), shutdown)
 }
 

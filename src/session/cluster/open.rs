@@ -26,6 +26,10 @@ pub(super) fn open(
     site: &Site,
     shutdown: &Shutdown,
 ) -> Result<OpenCluster, CliError> {
+    site.check_ports(preset)?;
+    if let Some(server) = settings.rpc {
+        server.check_port()?;
+    }
     if let Some(path) = site.path() {
         stop_request::listen(path, shutdown.clone())?;
     }

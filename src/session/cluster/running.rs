@@ -7,6 +7,7 @@ use super::plan::ClusterPlan;
 use super::site::Site;
 use super::verdict::RunResult;
 use crate::error::CliError;
+use crate::output::write_stderr;
 use crate::rpc::{self, RpcServer};
 use crate::session::invitation::Invitation;
 use crate::session::rpc::start_for_cluster;
@@ -14,6 +15,7 @@ use crate::session::{Session, stop_request};
 use crate::shutdown::{Reason, Shutdown};
 use rumormill_scenario::preset::TimelineEntry;
 use rumormill_scenario::run::SavePreset;
+use rumormill_scenario::state::RunEvent;
 use rumormill_scenario::state::model::{Snapshot, UserCommand};
 use rumormill_scenario::{Backend, CommandRequest, ScenarioRunner, Speed, save_preset, supported_controls};
 use std::sync::Arc;
@@ -41,6 +43,14 @@ impl RunningCluster {
         let rpc = start_rpc(settings, plan, site, backend.as_ref(), &session, sender.clone())?;
         if site.directory.is_none() {
             stop_request::listen_beside(rpc.as_ref(), shutdown.clone())?;
+        }
+
+        let protocols = settings.protocols.commands();
+        if let Some(text) = site.forgotten_protocols(&protocols) {
+            warn(&session, text);
+        }
+        if let Err(error) = site.remember(protocols) {
+            warn(&session, format!("the cluster's --port and --protocol aren't saved yet: {error}"));
         }
 
         let abilities = supported_controls(plan.preset.engine, settings.readonly);
@@ -83,6 +93,15 @@ impl RunningCluster {
 
         let end = self.session.info.start + self.backend.elapsed();
         self.session.close(end)
+    }
+}
+
+/// The dashboard is about to cover the terminal, so it shows the warning too.
+fn warn(session: &Session, text: String) {
+    write_stderr(format_args!("warning: {text}"));
+    if let Some(run) = &session.outputs.state {
+        run.control(session.info.start, RunEvent::Notice { text: text.clone() });
+        run.warn("store", text);
     }
 }
 

@@ -4,7 +4,9 @@ use super::ClusterSettings;
 use crate::error::CliError;
 use crate::session::cluster_directory::ClusterDirectory;
 use rumormill_node::net::bind_tcp;
+use rumormill_node::util::sanitize;
 use rumormill_scenario::preset::TransportKind;
+use rumormill_scenario::values::shell;
 use rumormill_scenario::{Preset, SavedNetwork};
 use std::net::{Ipv4Addr, SocketAddr, UdpSocket};
 use std::path::Path;
@@ -23,23 +25,58 @@ pub(super) struct Site {
 }
 
 impl Site {
-    /// Locks the data directory, if there is one, and checks that the ports are free.
+    /// Locks the data directory, if there is one.
     pub(super) fn open(settings: &ClusterSettings<'_>, preset: &Preset) -> Result<Self, CliError> {
-        let Some(path) = settings.data_dir else {
-            check_ports(settings.port, preset.nodes.count as usize, preset)?;
-            return Ok(Self { directory: None, first_port: settings.port });
-        };
+        let Some(path) = settings.data_dir else { return Ok(Self { directory: None, first_port: settings.port }) };
 
         let directory = ClusterDirectory::open(path, preset)?;
-        let stored = directory.description();
-        let first_port = settings.port.or(stored.first_port);
-        let node_count = stored.network.map_or(preset.nodes.count as usize, |network| network.ports().len());
-        check_ports(first_port, node_count, preset)?;
-
-        if first_port != stored.first_port {
-            directory.update(|description| description.first_port = first_port).map_err(CliError::Runtime)?;
-        }
+        let first_port = settings.port.or(directory.description().first_port);
         Ok(Self { directory: Some(Arc::new(directory)), first_port })
+    }
+
+    /// Checks that the ports of the nodes are free, if the user has chosen them, so that no node is missing from the start.
+    pub(super) fn check_ports(&self, preset: &Preset) -> Result<(), CliError> {
+        let Some(first) = self.first_port else { return Ok(()) };
+        let count = self.earlier_network().map_or(preset.nodes.count as usize, |network| network.ports().len());
+        check_ports(first, count, preset)
+    }
+
+    /// A warning if the cluster has had more protocols than these.
+    pub(super) fn forgotten_protocols(&self, given: &[String]) -> Option<String> {
+        let earlier = self.directory.as_ref()?.description().protocols;
+        if earlier.len() <= given.len() {
+            return None;
+        }
+
+        let missing = earlier.iter().filter(|command| !given.contains(command));
+        let options: Vec<&str> = missing.flat_map(|command| ["--protocol", command]).collect();
+        let options = sanitize(&shell::join(&options));
+        Some(format!(
+            "this cluster ran with `{options}` before, and now runs without it. If that's a mistake, stop it and pass that again"
+        ))
+    }
+
+    /// Saves the settings that later runs need to know.
+    pub(super) fn remember(&self, protocols: Vec<String>) -> Result<(), String> {
+        let Some(directory) = &self.directory else { return Ok(()) };
+        let stored = directory.description();
+        // Forgotten ones stay, for the warning in the next run.
+        let protocols = if protocols.len() < stored.protocols.len() { stored.protocols.clone() } else { protocols };
+        if self.first_port == stored.first_port && protocols == stored.protocols {
+            return Ok(());
+        }
+
+        directory.update(|description| {
+            description.first_port = self.first_port;
+            description.protocols = protocols;
+        })
+    }
+
+    /// Leaves nothing behind of a start that was refused.
+    pub(super) fn abandon(&self) {
+        if let Some(directory) = &self.directory {
+            directory.abandon();
+        }
     }
 
     pub(super) fn path(&self) -> Option<&Path> {
@@ -61,9 +98,8 @@ impl Site {
     }
 }
 
-/// Checks that this many ports from `first` on exist and are free, so that no node is missing from the start.
-fn check_ports(first: Option<u16>, count: usize, preset: &Preset) -> Result<(), CliError> {
-    let Some(first) = first else { return Ok(()) };
+/// Checks that this many ports from `first` on exist and are free.
+fn check_ports(first: u16, count: usize, preset: &Preset) -> Result<(), CliError> {
     let last = usize::from(first) + count.saturating_sub(1);
     let Ok(last) = u16::try_from(last) else {
         return Err(CliError::Usage(format!(
