@@ -18,11 +18,16 @@ fn first_remaining_node_stands_for_the_cluster() {
         output_of(home, &format!("balance {ACCOUNT} --node lab"))
     };
     assert_eq!(pay_and_mine(), "5.00\n");
+    output_of(home, "rpc mining_start hashes_per_second=1 --node lab");
+    // The cluster has saved that once it answers the next command.
+    output_of(home, "rpc lab_fault 'fault=add=n3 to=n1' --node lab");
+    output_of(home, "rpc lab_fault 'fault=remove=n3' --node lab");
     drop(first);
 
     let _resumed = up(home, "lab", "");
     assert_eq!(pay_and_mine(), "10.00\n");
-    assert_eq!(json_of(home, "status lab --json")["name"], "n1");
+    let status = json_of(home, "status lab --json");
+    assert_eq!((&status["name"], &status["mining"]), (&"n1".into(), &1.into()));
     assert!(error_of(home, "status lab/n0", 2).contains("which has n1, n2"));
 }
 
@@ -30,7 +35,10 @@ fn first_remaining_node_stands_for_the_cluster() {
 fn stopped_cluster_is_described_and_never_stands_for_a_namesake() {
     let home = lab::home();
     let home = home.path();
-    drop(up(home, "lab", "lab.toml"));
+    let killed = up(home, "lab", "lab.toml");
+    // The cluster has saved its nodes once it answers a command.
+    output_of(home, "rpc lab_restart --node lab");
+    drop(killed);
     let _other = up(home, "other", "lab.toml");
     let _namesake = start_in(home, "node 0 --name lab --data-dir namesake --no-mine");
     output_of(home, "status namesake --wait");
@@ -54,4 +62,14 @@ fn cluster_without_a_server_is_not_called_stopped() {
 
     let (code, output, errors) = run_in(home, "status lab");
     assert!(code == Some(1) && output.is_empty() && errors.contains("started with --no-rpc"), "{output}{errors}");
+}
+
+#[test]
+fn node_can_be_added_after_the_last_one_was_removed() {
+    let home = lab::home();
+    let home = home.path();
+    let _cluster = up(home, "lab", "lab.toml");
+    output_of(home, "rpc lab_fault 'fault=remove=n2' --node lab");
+    output_of(home, "rpc lab_fault 'fault=add=n3 to=n0' --node lab");
+    output_of(home, "status lab/n3 --wait");
 }

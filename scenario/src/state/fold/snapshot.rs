@@ -20,6 +20,7 @@ impl Fold {
     /// Adds how things are at a moment to a copy of that base.
     pub(crate) fn fill(&self, snapshot: &mut Snapshot, now: RunTime) {
         snapshot.nodes = self.output_nodes(now);
+        snapshot.last_removed = self.nodes.iter().filter(|(_, node)| node.lifecycle.is_removed()).map(|(index, _)| *index).max();
         snapshot.chain = self.tree.output();
         assign_branches(snapshot);
         self.links.fill(snapshot, &self.nodes);

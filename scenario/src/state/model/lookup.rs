@@ -52,9 +52,10 @@ impl Snapshot {
         std::iter::once(self).chain(self.other_networks.iter().map(|other| &**other))
     }
 
-    /// The index after the highest one.
+    /// The index after the highest one that a node has, or had before it was removed.
     pub fn next_index(&self) -> u32 {
-        self.nodes.last().map_or(0, |node| node.index.saturating_add(1))
+        let highest = self.nodes.last().map(|node| node.index).max(self.last_removed);
+        highest.map_or(0, |index| index.saturating_add(1))
     }
 
     /// Position of the node with this index.

@@ -145,6 +145,8 @@ pub struct Snapshot {
     pub sends_sample_payments: bool,
     /// The number of notes so far. Each note is a slide, which a presenter can return to.
     pub slide: u32,
+    /// The highest index of a removed node.
+    pub last_removed: Option<u32>,
 }
 
 /// What a run observes.
