@@ -4,6 +4,7 @@ mod architecture;
 mod arguments;
 mod cluster;
 mod cluster_commands;
+mod cluster_model;
 mod common;
 mod conversations;
 mod copied_cluster;
