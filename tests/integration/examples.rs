@@ -192,7 +192,7 @@ fn commands_work() {
 
 /// Whether a command needs a running node, another machine or another program.
 fn needs_others(words: &[&str]) -> bool {
-    let remote = ["store", "status", "watch", "pay", "balance", "history", "faucet", "bump", "cancel", "web", "rpc"];
+    let remote = ["store", "status", "stop", "watch", "pay", "balance", "history", "faucet", "bump", "cancel", "web", "rpc"];
     let is_elsewhere = |word: &&str| words[0] == "node" && word.contains([':', '@']) && !word.starts_with("127.0.0.1:");
     let has = |flag| words.contains(&flag);
     remote.contains(&words[0])

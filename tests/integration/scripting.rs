@@ -30,6 +30,7 @@ fn script_of_the_guide_finds_the_same_balance() {
     let (code, output, errors) = run(shell);
     assert_eq!(code, Some(0), "{output}{errors}");
     assert_eq!(output.lines().filter(|line| *line == "37.49").count(), 2, "{output}");
+    assert!(output.contains("\n7.48\n37.49\n"), "{output}");
 }
 
 fn status_field(home: &Path, node: &str, field: &str) -> String {
