@@ -67,3 +67,20 @@ fn node_joins_a_copy_by_its_directory() {
     let _guest = start_in(home, "node 0 --cluster copy --name guest --no-mine");
     result_when(home, "chain_tip --node guest", |tip| tip["height"] == 1);
 }
+
+#[test]
+fn copy_does_not_even_dial_the_original() {
+    let home = lab::home();
+    let home = home.path();
+    let _first = up(home, "lab", "lab.toml");
+    output_of(home, "stop lab");
+    copy(&home.join("lab"), &home.join("copy"));
+
+    let _clusters = [up(home, "lab", ""), up(home, "copy", "")];
+    let original = json_of(home, "rpc node_list --node lab");
+    for node in ["n0", "n1", "n2"] {
+        let book = output_of(home, &format!("rpc net_addresses --node copy/{node}"));
+        let is_known = |other: &Value| book.contains(&other["address"].to_string());
+        assert!(!original.as_array().unwrap().iter().any(is_known), "{node}: {book}");
+    }
+}

@@ -5,6 +5,7 @@ mod child;
 mod listener;
 mod open;
 mod plan;
+mod ports;
 mod running;
 mod site;
 mod verdict;

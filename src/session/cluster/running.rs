@@ -63,6 +63,8 @@ impl RunningCluster {
 
     /// Has the runner start the nodes, play the scenario and take commands, until the end or the shutdown.
     pub(super) fn serve(&mut self, plan: &ClusterPlan<'_>, site: &Site, shutdown: &Shutdown) -> RunResult {
+        site.forget_vacated_ports(&plan.preset);
+
         let mut sinks = self.session.outputs.sinks();
         sinks.extend(self.invitation.as_ref().map(Invitation::sink));
         let listener = Arc::new(ClusterListener::new(plan, Arc::clone(&self.session.outputs), shutdown));

@@ -1,20 +1,13 @@
 //! Where a cluster runs: its data directory and its ports.
 
-use super::ClusterSettings;
+use super::{ClusterSettings, ports};
 use crate::error::CliError;
 use crate::session::cluster_directory::ClusterDirectory;
-use rumormill_node::net::bind_tcp;
 use rumormill_node::util::sanitize;
-use rumormill_scenario::preset::TransportKind;
 use rumormill_scenario::values::shell;
 use rumormill_scenario::{Preset, SavedNetwork};
-use std::net::{Ipv4Addr, SocketAddr, UdpSocket};
 use std::path::Path;
 use std::sync::Arc;
-use std::time::{Duration, Instant};
-
-/// How long a port of `--port` may take to become free.
-const PORT_PATIENCE: Duration = Duration::from_secs(1);
 
 /// By default, a cluster has no directory and takes any free ports.
 #[derive(Default)]
@@ -38,7 +31,13 @@ impl Site {
     pub(super) fn check_ports(&self, preset: &Preset) -> Result<(), CliError> {
         let Some(first) = self.first_port else { return Ok(()) };
         let count = self.earlier_network().map_or(preset.nodes.count as usize, |network| network.ports().len());
-        check_ports(first, count, preset)
+        ports::check(first, count, preset.transport)
+    }
+
+    /// Has the nodes forget the ports that they had in the last run, and won't have in this one.
+    pub(super) fn forget_vacated_ports(&self, preset: &Preset) {
+        let Some((path, earlier)) = self.path().zip(self.earlier_network()) else { return };
+        ports::forget(&ports::vacated(&earlier.ports(), self.first_port, preset.transport), path);
     }
 
     /// A warning if the cluster has had more protocols than these.
@@ -96,31 +95,4 @@ impl Site {
     pub(super) fn earlier_network(&self) -> Option<SavedNetwork> {
         self.directory.as_ref()?.description().network
     }
-}
-
-/// Checks that this many ports from `first` on exist and are free.
-fn check_ports(first: u16, count: usize, preset: &Preset) -> Result<(), CliError> {
-    let last = usize::from(first) + count.saturating_sub(1);
-    let Ok(last) = u16::try_from(last) else {
-        return Err(CliError::Usage(format!(
-            "--port {first}: {count} nodes would need ports up to {last}, but the highest is 65535"
-        )));
-    };
-
-    // The processes of a killed cluster hold their ports for a moment.
-    let deadline = Instant::now() + PORT_PATIENCE;
-    for port in first..=last {
-        let address = SocketAddr::from((Ipv4Addr::LOCALHOST, port));
-        let bind = || {
-            if preset.transport == TransportKind::Quic { UdpSocket::bind(address).map(drop) } else { bind_tcp(address).map(drop) }
-        };
-        while let Err(error) = bind() {
-            if Instant::now() >= deadline {
-                let error = format!("--port {first}: a node cannot listen on port {port}: {error}. Choose another --port");
-                return Err(CliError::Runtime(error));
-            }
-            std::thread::sleep(PORT_PATIENCE / 20);
-        }
-    }
-    Ok(())
 }
