@@ -25,7 +25,7 @@ pub(crate) struct InvitationFile {
     pub(super) port: u16,
     /// Where all nodes listen.
     #[serde(default)]
-    ports: BTreeSet<u16>,
+    pub(super) ports: BTreeSet<u16>,
     /// The value of `--cluster` that joins it, quoted for a shell: its data directory, or else its process.
     #[serde(default)]
     argument: String,
@@ -86,6 +86,13 @@ impl InvitationFile {
     pub(super) fn with_port(port: u16) -> Vec<Self> {
         let mut invitations = Self::running(&|_| true);
         invitations.retain(|invitation| invitation.ports.contains(&port));
+        invitations
+    }
+
+    pub(super) fn in_directory(directory: &Path) -> Vec<Self> {
+        let fingerprint = Fingerprint::of(directory);
+        let mut invitations = Self::running(&|_| true);
+        invitations.retain(|invitation| invitation.fingerprint.is_some() && invitation.fingerprint == fingerprint);
         invitations
     }
 

@@ -40,7 +40,12 @@ fn in_directory(path: &Path) -> Result<JoinPoint, CliError> {
         CliError::Usage(format!("--cluster {}: no cluster has run in this directory. Start one with `{start}`", path.display()))
     };
     let description = Description::read(path)?.ok_or_else(never_ran)?;
-    let port = description.network.iter().flat_map(|network| network.ports()).flatten().next().ok_or_else(never_ran)?;
+    let mut stored = description.network.iter().flat_map(|network| network.ports()).flatten();
+    let port = match find(&Query::ClusterIn(path)).invitations().pop() {
+        // It saves its ports a moment after its nodes have started.
+        Some(running) => stored.find(|port| running.ports.contains(port)).unwrap_or(running.port),
+        None => stored.next().ok_or_else(never_ran)?,
+    };
 
     check_port(path, port)?;
     Ok(JoinPoint { preset: description.preset(path, &[])?, start_ms: description.start_ms, realm: description.realm(path), port })

@@ -72,6 +72,7 @@ pub(crate) fn find(query: &Query) -> Found {
         Query::Directory(path) => vec![in_directory(path)],
         Query::ClusterProcess(process) => invited(InvitationFile::of_process(*process)),
         Query::ClusterPort(port) => invited(InvitationFile::with_port(*port)),
+        Query::ClusterIn(path) => invited(InvitationFile::in_directory(path)),
     })
 }
 

@@ -21,6 +21,8 @@ pub(crate) enum Query<'a> {
     ClusterProcess(u32),
     /// The running clusters on sockets in which a node has listened on this port.
     ClusterPort(u16),
+    /// The cluster that runs in this data directory.
+    ClusterIn(&'a Path),
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

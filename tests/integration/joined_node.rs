@@ -74,3 +74,17 @@ fn no_node_is_created_among_the_files_of_a_cluster() {
 
     output_of(home, "node 0 --print-id --data-dir lab/guest");
 }
+
+#[test]
+fn running_cluster_is_joined_before_it_has_saved_its_ports() {
+    let home = lab::home();
+    let home = home.path();
+    let _lab = up(home, "lab", "lab.toml");
+    output_of(home, "rpc lab_fault 'fault=mine=1 node=n0' --node lab");
+
+    let file = home.join("lab/cluster.json");
+    let mut description: Value = serde_json::from_slice(&fs::read(&file).unwrap()).unwrap();
+    description["network"] = Value::Null;
+    fs::write(file, description.to_string()).unwrap();
+    visit(home, "--cluster lab", 1);
+}
