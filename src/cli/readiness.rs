@@ -1,7 +1,7 @@
 //! `rumormill status --wait`: waits until a node, or every running node of a cluster, is usable.
 //!
-//! A node is usable once it answers, can follow its peers, and has the blocks that it was first seen to lack. Later blocks don't count,
-//! because a busy network is never at rest.
+//! A node is usable once it answers, can follow its peers and store its chain, and has the blocks that it was first seen to lack. Later
+//! blocks don't count, because a busy network is never at rest.
 
 use crate::error::CliError;
 use crate::rpc::client::{Client, ClientError};
@@ -28,6 +28,7 @@ struct Member {
     state: String,
     condition: Option<String>,
     joins_later: Option<bool>,
+    failure: Option<String>,
 }
 
 /// Connects to a node or a cluster once it is usable.
@@ -103,7 +104,9 @@ impl Wait<'_> {
         // An adversary has a chain of its own choosing.
         for member in members.iter().filter(|member| member.condition.as_deref() != Some(Condition::Adversary.word())) {
             let sync: SyncStatus = self.client.call("sync_status", json!({ "node": member.name })).await?;
-            if !self.has_caught_up(&member.name, &sync).await {
+            if let Some(failure) = &member.failure {
+                reasons.push(format!("{} ({failure})", member.name));
+            } else if !self.has_caught_up(&member.name, &sync).await {
                 reasons.push(format!("{} ({})", member.name, describe(&sync)));
             }
         }

@@ -56,7 +56,7 @@ fn explain(error: ConnectError, directory: &Path) -> ConnectError {
     let resume = || format!("Resume it with `{}`", resume_command(directory));
     ConnectError::Absent(match error {
         ConnectError::Refused if is_in_use(directory) => {
-            "the cluster is starting or stopping, or it was started with --no-rpc or --readonly".to_owned()
+            "the cluster is starting or stopping, or its disk is full, or it was started with --no-rpc or --readonly".to_owned()
         }
         ConnectError::Refused => format!("the cluster isn't running. {}", resume()),
         ConnectError::Absent(reason) if !is_in_use(directory) => format!("the cluster isn't running: {reason}. {}", resume()),

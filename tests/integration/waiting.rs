@@ -7,8 +7,10 @@ use crate::common::lab::{self, error_of, json_of, up};
 fn all_nodes_of_a_cluster_answer_and_have_its_chain() {
     let home = lab::home();
     let home = home.path();
-    let _cluster = up(home, "lab", "lab.toml --set nodes.count=12 --set chain.blocks=20 --set chain.nodes=n0");
-    assert_eq!(json_of(home, "rpc chain_tip --node lab/n11")["height"], 20);
+    // Processes start one after the other, and the chain has to pass through the whole line.
+    let _cluster = up(home, "lab", "lab.toml --processes --set nodes.count=6 --set chain.blocks=20 --set chain.nodes=n0");
+    let nodes = json_of(home, "rpc node_list --node lab");
+    assert!(nodes.as_array().unwrap().iter().all(|node| node["height"] == 20), "{nodes}");
 }
 
 #[test]
@@ -64,7 +66,7 @@ fn node_that_cannot_follow_its_peers_is_not_usable() {
     let home = lab::home();
     let home = home.path();
     let _cluster = up(home, "lab", "lab.toml");
-    output_of(home, r#"rpc lab_fault 'fault=clock_skew="-1h", nodes="n2"' --node lab"#);
+    output_of(home, r#"rpc lab_fault 'fault=clock_skew="1h", nodes="n0..n1"' --node lab"#);
     output_of(home, "rpc mining_mine blocks=2 --node lab");
     result_when(home, "sync_status --node lab/n2", |sync| sync["status"] == "cannot-follow");
 
@@ -72,4 +74,17 @@ fn node_that_cannot_follow_its_peers_is_not_usable() {
         let error = error_of(home, &format!("status {node} --wait=5s"), 1);
         assert!(error.contains("n2 (stuck: its clock is behind"), "{error}");
     }
+}
+
+#[test]
+fn lone_node_with_a_clock_behind_its_chain_is_not_usable() {
+    let home = lab::home();
+    let home = home.path();
+    let _cluster = up(home, "lab", "lab.toml --set nodes.count=1");
+    output_of(home, "rpc mining_mine --node lab");
+    output_of(home, r#"rpc lab_fault 'fault=clock_skew="-1h", nodes="n0"' --node lab"#);
+    result_when(home, "node_status --node lab", |status| status["healthy"] == false);
+
+    let error = error_of(home, "status lab --wait=5s", 1);
+    assert!(error.contains("n0 (the clock is behind the chain"), "{error}");
 }

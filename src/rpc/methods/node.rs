@@ -57,6 +57,8 @@ struct NodeSummary {
     condition: &'static str,
     /// Whether it has yet to start because its cluster has begun without it.
     joins_later: bool,
+    /// What makes it unusable even with the whole chain: a store that fails, or a clock that is behind the chain.
+    failure: Option<String>,
 }
 
 async fn list(call: Call<NoParameters>) -> Result<Vec<NodeSummary>, RpcError> {
@@ -71,6 +73,7 @@ async fn list(call: Call<NoParameters>) -> Result<Vec<NodeSummary>, RpcError> {
         address: node.address.clone(),
         condition: assessment.condition(node).word(),
         joins_later: node.state == NodeState::Starting && call.server.run.is_late(node.index),
+        failure: diagnosis::disabling_failure(node).map(str::to_owned),
     };
     Ok(snapshot.nodes.iter().map(line).collect())
 }

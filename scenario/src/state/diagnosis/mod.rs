@@ -39,7 +39,7 @@ pub use assessment::Assessment;
 pub use condition::Condition;
 pub use isolation::has_no_peers;
 pub use links::LinkTrouble;
-pub use readiness::{CONFIGURATION, OPEN_FILES, RPC_PORT, unready};
+pub use readiness::{CONFIGURATION, OPEN_FILES, RPC_PORT, disabling_failure, unready};
 use readiness::{failures, warnings};
 pub use status::{Status, health};
 pub use sync::{describe_sync, explain_obstacle};

@@ -63,9 +63,14 @@ fn incomplete(snapshot: &Snapshot, node: &Node) -> Option<String> {
 /// Why the nodes cannot be relied on, if that is so.
 pub fn unready(snapshot: &Snapshot) -> Option<String> {
     snapshot.nodes.iter().find_map(|node| {
-        let failure = node.failures.iter().find(|(part, _)| DISABLING.contains(&part.as_str()));
-        incomplete(snapshot, node).or_else(|| failure.map(|(_, error)| format!("{}: {error}", node.name)))
+        incomplete(snapshot, node).or_else(|| disabling_failure(node).map(|error| format!("{}: {error}", node.name)))
     })
+}
+
+/// What keeps a node from being relied on even if it has the whole chain.
+pub fn disabling_failure(node: &Node) -> Option<&str> {
+    let (_, error) = node.failures.iter().find(|(part, _)| DISABLING.contains(&part.as_str()))?;
+    Some(error)
 }
 
 pub(super) fn failures(snapshot: &Snapshot, problems: &mut Vec<Problem>) {
