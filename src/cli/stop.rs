@@ -75,10 +75,12 @@ impl Target {
 
     fn named(node: &str) -> Result<Self, CliError> {
         let in_directory = |directory: &Path| Self { name: node.to_owned(), directory: directory.to_owned() };
-        match Query::cluster(node) {
-            Some(ClusterPath { directory, member: None }) => return Ok(in_directory(&directory)),
-            Some(ClusterPath { directory, member: Some(_) }) => return Err(part_of_cluster(node, &directory.to_string_lossy())),
-            None => {}
+        if let Some(ClusterPath { directory, member }) = Query::cluster(node) {
+            if member.is_none() || !is_in_use(&directory) {
+                return Ok(in_directory(&directory));
+            }
+            connect(node)??;
+            return Err(part_of_cluster(node, &directory.to_string_lossy()));
         }
 
         let found = lookup::find(&Query::node(node));
@@ -87,7 +89,7 @@ impl Target {
         }
 
         // A node that has stopped may have left its name or its port to one that can't be stopped from here.
-        let error = match start_runtime(1)?.block_on(Client::connect(Some(node), None)) {
+        let error = match connect(node)? {
             Ok(client) if client.member.is_some() => return Err(part_of_cluster(node, &client.endpoint.name())),
             Ok(_) | Err(ClientError::Token { .. }) => {
                 return Err(CliError::Runtime(sanitize(&format!(
@@ -142,6 +144,10 @@ impl Target {
         let process = read_line(&self.directory.join(LOCK_FILE)).map(|id| format!(". Its process id is {id}"));
         CliError::Runtime(sanitize(&format!("cannot stop {}: {reason}{}", self.name, process.unwrap_or_default())))
     }
+}
+
+fn connect(node: &str) -> Result<Result<Client, ClientError>, CliError> {
+    Ok(start_runtime(1)?.block_on(Client::connect(Some(node), None)))
 }
 
 fn part_of_cluster(node: &str, cluster: &str) -> CliError {

@@ -8,9 +8,9 @@
 //! 3. The system releases that lock when the process ends, along with its ports. The command waits for that.
 
 use crate::error::CliError;
-use crate::rpc::{Fingerprint, RpcServer};
+use crate::rpc::RpcServer;
 use crate::shutdown::{Reason, Shutdown};
-use std::fs::{self, File};
+use std::fs::File;
 use std::io;
 use std::path::Path;
 use std::time::Duration;
@@ -20,17 +20,15 @@ const POLL: Duration = Duration::from_millis(200);
 
 /// Takes requests in a directory that this process has locked, until the process ends.
 pub(crate) fn listen(directory: &Path, shutdown: Shutdown) -> Result<(), CliError> {
-    let directory = directory.to_owned();
-    let request = directory.join(STOP_FILE);
+    let failed = |error: io::Error| CliError::Runtime(format!("cannot open {}: {error}", directory.display()));
+    let inbox = Inbox::open(directory).map_err(failed)?;
     // One that is there already was meant for an earlier run.
-    let _ = fs::remove_file(&request);
+    let _ = inbox.remove_request();
 
-    let fingerprint = Fingerprint::of(&directory);
     let listen = move || {
         loop {
             std::thread::sleep(POLL);
-            // After a rename, the path may lead to the directory of another process.
-            if request.exists() && Fingerprint::of(&directory) == fingerprint && accept(&request).is_ok() {
+            if accept(&inbox).is_ok() {
                 shutdown.trigger(Reason::Signal);
             }
         }
@@ -47,11 +45,50 @@ pub(crate) fn listen_beside(server: Option<&RpcServer>, shutdown: Shutdown) -> R
     }
 }
 
-fn accept(request: &Path) -> io::Result<()> {
-    let file = File::open(request)?;
+fn accept(inbox: &Inbox) -> io::Result<()> {
+    let file = inbox.open_request()?;
     file.lock()?;
-    fs::remove_file(request)?;
+    inbox.remove_request()?;
     // The lock has to outlast everything else that the process holds.
     std::mem::forget(file);
     Ok(())
+}
+
+/// The directory that takes the requests. It is kept open, because after a rename its path may lead to that of another process.
+#[cfg(unix)]
+struct Inbox(File);
+
+#[cfg(unix)]
+impl Inbox {
+    fn open(directory: &Path) -> io::Result<Self> {
+        File::open(directory).map(Self)
+    }
+
+    fn open_request(&self) -> io::Result<File> {
+        use rustix::fs::{Mode, OFlags, openat};
+        Ok(openat(&self.0, STOP_FILE, OFlags::RDONLY | OFlags::CLOEXEC, Mode::empty())?.into())
+    }
+
+    fn remove_request(&self) -> io::Result<()> {
+        Ok(rustix::fs::unlinkat(&self.0, STOP_FILE, rustix::fs::AtFlags::empty())?)
+    }
+}
+
+/// The path of the request. Windows doesn't rename a directory in which a process has open files.
+#[cfg(not(unix))]
+struct Inbox(std::path::PathBuf);
+
+#[cfg(not(unix))]
+impl Inbox {
+    fn open(directory: &Path) -> io::Result<Self> {
+        Ok(Self(std::path::absolute(directory)?.join(STOP_FILE)))
+    }
+
+    fn open_request(&self) -> io::Result<File> {
+        File::open(&self.0)
+    }
+
+    fn remove_request(&self) -> io::Result<()> {
+        std::fs::remove_file(&self.0)
+    }
 }

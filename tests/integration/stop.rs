@@ -84,3 +84,17 @@ fn neither_a_copy_nor_a_member_nor_an_old_request_stops_the_cluster() {
     }
     output_of(home, "rpc mining_mine --node lab");
 }
+
+#[cfg(unix)]
+#[test]
+fn cluster_is_stopped_by_the_new_name_of_its_directory() {
+    let home = lab::home();
+    let home = home.path();
+    let cluster = up(home, "lab", "lab.toml");
+    fs::rename(home.join("lab"), home.join("renamed")).unwrap();
+
+    assert!(error_of(home, "stop renamed/n9", 2).contains("is not a node of that cluster"));
+    output_of(home, "stop renamed");
+    assert_ends_cleanly(cluster);
+    assert_eq!(output_of(home, "stop renamed/n1"), "renamed/n1 isn't running\n");
+}
