@@ -88,7 +88,7 @@ impl Wait<'_> {
         if let Some(name) = &self.client.member {
             members.retain(|member| member.name == *name);
         } else if members.iter().any(Member::is_running) {
-            members.retain(|member| member.is_running() || member.is_due());
+            members.retain(|member| member.is_running() || member.is_due() || member.failure.is_some());
         }
         if members.is_empty() {
             return Ok(vec!["a node to run".to_owned()]);
@@ -96,7 +96,7 @@ impl Wait<'_> {
 
         // Any of these may have the longest chain, so nobody's goal is known before they run.
         let absent = members.iter().filter(|member| !member.is_running());
-        let mut reasons: Vec<String> = absent.map(|member| format!("{} ({})", member.name, member.state)).collect();
+        let mut reasons: Vec<String> = absent.map(|member| format!("{} ({})", member.name, member.why_absent())).collect();
         if !reasons.is_empty() {
             return Ok(reasons);
         }
@@ -137,6 +137,10 @@ impl Wait<'_> {
 impl Member {
     fn is_running(&self) -> bool {
         !matches!(self.state.as_str(), "starting" | "down")
+    }
+
+    fn why_absent(&self) -> &str {
+        self.failure.as_ref().unwrap_or(&self.state)
     }
 
     /// Whether the cluster is about to start it. Earlier versions don't tell.

@@ -88,3 +88,16 @@ fn lone_node_with_a_clock_behind_its_chain_is_not_usable() {
     let error = error_of(home, "status lab --wait=5s", 1);
     assert!(error.contains("n0 (the clock is behind the chain"), "{error}");
 }
+
+#[test]
+fn cluster_is_not_usable_if_a_node_cannot_start() {
+    let home = lab::home();
+    let home = home.path();
+    drop(up(home, "lab", "lab.toml"));
+    std::fs::write(home.join("lab/n0/chain.redb"), "damaged").unwrap();
+
+    let _resumed = start_in(home, "cluster --data-dir lab");
+    output_of(home, "status lab/n2 --wait");
+    let error = error_of(home, "status lab --wait=5s", 1);
+    assert!(error.contains("n0 (the stored chain is damaged") && error.contains("this node's own directory"), "{error}");
+}

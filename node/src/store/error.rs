@@ -11,7 +11,7 @@ pub enum StoreError {
     Io(String),
     /// The stored chain cannot be read.
     #[error(
-        "the stored chain is damaged: {0}. Restore a backup, or run `rumormill store reset` with the data directory: it \
+        "the stored chain is damaged: {0}. Restore a backup, or run `rumormill store reset` with this node's own directory: it \
          keeps the key, moves the store aside, and says what the node will forget"
     )]
     Damaged(String),
@@ -39,7 +39,7 @@ pub enum StoreError {
     },
     /// The directory contains another chain.
     #[error(
-        "{} contains another chain: {found} instead of {expected}. Use the --chain with which it was created, or another --data-dir",
+        "{} contains another chain: {found} instead of {expected}. Use the --chain or --cluster with which it was created, or another --data-dir",
         path.display()
     )]
     OtherChain {

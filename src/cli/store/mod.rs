@@ -39,6 +39,7 @@ Examples:
     #[command(after_help = "\
 The node forgets its final block, its pending payments and what its protocols have stored, such as their votes.
 Nothing is deleted: to undo the reset, rename the old file back.
+The directory of a cluster resets all of its nodes, so the cluster starts over. To repair one node, name it, as in lab/n2.
 
 Examples:
   rumormill store reset --port 8081

@@ -57,7 +57,7 @@ struct NodeSummary {
     condition: &'static str,
     /// Whether it has yet to start because its cluster has begun without it.
     joins_later: bool,
-    /// What makes it unusable even with the whole chain: a store that fails, or a clock that is behind the chain.
+    /// What makes it unusable whatever its height: why it couldn't start, a store that fails, or a clock that is behind the chain.
     failure: Option<String>,
 }
 

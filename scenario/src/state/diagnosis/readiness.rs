@@ -67,8 +67,12 @@ pub fn unready(snapshot: &Snapshot) -> Option<String> {
     })
 }
 
-/// What keeps a node from being relied on even if it has the whole chain.
+/// What keeps a node from being relied on, whatever its height. A node that has run and was then killed hasn't failed.
 pub fn disabling_failure(node: &Node) -> Option<&str> {
+    if !node.is_running() {
+        let has_never_started = node.state == NodeState::Down && node.id.is_empty();
+        return if has_never_started { node.reason.as_deref() } else { None };
+    }
     let (_, error) = node.failures.iter().find(|(part, _)| DISABLING.contains(&part.as_str()))?;
     Some(error)
 }
