@@ -1,4 +1,4 @@
-//! Messages by kind.
+//! Messages by kind, the most frequent first.
 
 use crate::canvas::layout;
 use crate::canvas::line_writer::{LineWriter, width};
@@ -9,6 +9,7 @@ use ratatui::style::Style;
 use rumormill_node::shared_sort::SharedSort;
 use rumormill_scenario::state::model::MessageCount;
 use rumormill_scenario::values::format;
+use std::cmp::Reverse;
 
 /// Columns of the longest kind that is shown in full.
 const MAX_KIND: usize = 19;
@@ -20,20 +21,25 @@ const GAP: usize = 2;
 const TOTALS: u16 = 3;
 
 /// Columns of a kind and its count where several share a row. The longest kinds are cut off.
-fn short_columns(kinds: &[MessageCount]) -> usize {
+fn short_columns(kinds: &[&MessageCount]) -> usize {
     kinds.iter().map(|kind| width(&kind.kind)).max().unwrap_or(0).min(MAX_KIND) + 1 + format::COUNT_WIDTH
 }
 
 /// A line for each kind, and a second one with the reasons if messages were dropped.
-fn lines(kinds: &[MessageCount]) -> impl Iterator<Item = (&MessageCount, bool)> {
+fn lines<'a>(kinds: &'a [&'a MessageCount]) -> impl Iterator<Item = (&'a MessageCount, bool)> {
     kinds
         .iter()
-        .flat_map(|kind| [(kind, false), (kind, true)])
+        .flat_map(|kind| [(*kind, false), (*kind, true)])
         .filter(|(kind, has_reasons)| !has_reasons || !kind.dropped.is_empty())
 }
 
 pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, scroll: &mut Scroll) {
-    let (theme, kinds, totals) = (ctx.theme, &ctx.snapshot.messages, ctx.snapshot.totals);
+    let theme = ctx.theme;
+    let totals = ctx.snapshot.totals;
+    let mut kinds: Vec<&MessageCount> = ctx.snapshot.messages.iter().collect();
+    kinds.shared_sort_by_key(|kind| Reverse((kind.count, kind.sent)));
+    let kinds = &kinds[..];
+
     let rate = format!("{} msg/s", format::count(kinds.iter().map(|kind| kind.rate).sum()));
     let note = if ctx.snapshot.nodes.len() > 1 { format!("all nodes {} {rate}", ctx.glyphs.separator) } else { rate };
     let inside = ctx.frame(area, "Messages by kind", &note);
@@ -43,7 +49,7 @@ pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, scroll: &mut Scroll)
     let has_all_rows = usize::from(inside.height) > lines(kinds).count() + usize::from(TOTALS);
     if inside.height <= TOTALS + 2 || area.width == ctx.buf.area.width && !has_all_rows {
         let (list, totals_area) = layout::bottom(inside, u16::from(inside.height > 1));
-        draw_short(ctx, list);
+        draw_short(ctx, list, kinds);
         let mut writer = ctx.line(totals_area);
         writer.skip(1).put("duplicates ", theme.label).put(&format::count(totals.duplicates), theme.text);
         writer.put(&format!(" ({duplicates})  lost "), theme.label).put(&format::count(totals.drops), drops_style);
@@ -93,16 +99,12 @@ pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, scroll: &mut Scroll)
     }
 }
 
-/// Kinds and their counts, several in a row. A single row has only the most frequent ones.
-fn draw_short(ctx: &mut RenderContext<'_>, area: Rect) {
+/// Kinds and their counts, several in a row. A single row has nothing to be aligned with.
+fn draw_short(ctx: &mut RenderContext<'_>, area: Rect, kinds: &[&MessageCount]) {
     let theme = ctx.theme;
-    let mut kinds: Vec<&MessageCount> = ctx.snapshot.messages.iter().collect();
-    let mut columns = short_columns(&ctx.snapshot.messages);
-    if area.height == 1 {
-        kinds.shared_sort_by_key(|kind| std::cmp::Reverse(kind.count));
-        columns = 0;
-    }
-    let mut kinds = kinds.into_iter().peekable();
+    let columns = if area.height == 1 { 0 } else { short_columns(kinds) };
+
+    let mut kinds = kinds.iter().copied().peekable();
     for row in 0..usize::from(area.height) {
         let mut writer = ctx.line(layout::row(area, row));
         writer.skip(1);
