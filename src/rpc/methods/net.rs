@@ -1,6 +1,7 @@
 //! `net_`: peers, bans, addresses and messages.
 
 use super::Access::{Read, Write};
+use super::overview::Counter;
 use super::{Call, NoParameters, Registry, RpcError};
 use crate::rpc::examples;
 use crate::rpc::limits::ENTRIES;
@@ -8,12 +9,15 @@ use rumormill_node::chain::{NodeId, decode_hex};
 use rumormill_node::proto::{BookEntry, Command, DialState, HostPeer, canonical};
 use rumormill_node::shared_sort::SharedSort;
 use rumormill_node::wire::limits::MAX_DATA;
-use rumormill_scenario::state::model::{Ban, KindTraffic, KnownAddress, Peer, PeerTrouble, ReputationCause, ReputationTerm};
+use rumormill_scenario::state::model::{
+    Ban, KindTraffic, KnownAddress, Peer, PeerTrouble, ReputationCause, ReputationChange, ReputationTerm,
+};
 use rumormill_scenario::values::format;
 use rumormill_scenario::values::format::short_id;
 use rumormill_scenario::{PeerAddress, system_time};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
+use std::cmp::Reverse;
 use std::net::IpAddr;
 use std::time::Duration;
 use tokio::net::lookup_host;
@@ -77,7 +81,7 @@ struct PeerInfo {
     clock_offset: Option<i64>,
     /// Seconds since anything arrived from the peer, as of the node's last reading.
     last_heard: Option<f64>,
-    /// Its messages by kind since the connection was made; `null` if the node doesn't count them.
+    /// Its messages by kind since the connection was made, the most bytes first; `null` if the node doesn't count them.
     traffic: Option<Vec<KindInfo>>,
     /// The terms that add up to `reputation`.
     reputation_terms: Vec<TermInfo>,
@@ -87,6 +91,44 @@ struct PeerInfo {
     requests: Option<u64>,
     /// The worst that is wrong with it: `silent`, `penalized`, `flooding`, `incompatible` or `behind`.
     trouble: Option<&'static str>,
+    /// The version of the protocol in use.
+    protocol: u32,
+    /// A score in percent, by its pings and answers. The healthiest peers are asked first.
+    health: Option<u8>,
+    /// Its blocks, transactions and published messages that the node has dropped, by reason.
+    dropped: Vec<Counter>,
+    /// The last request to the peer in words.
+    last_request: Option<String>,
+    /// The last thing that it has sent in words.
+    last_received: Option<String>,
+    /// Milliseconds that it took to confirm the last message with a receipt.
+    receipt_ms: Option<f64>,
+    /// The most bytes per second that the node sends to one peer.
+    upload_limit: Option<u64>,
+    /// The last 16 changes of the reputation, the newest first.
+    reputation_changes: Vec<ChangeInfo>,
+}
+
+/// A change of a reputation.
+#[derive(Clone, Serialize, JsonSchema)]
+struct ChangeInfo {
+    /// Seconds since the change.
+    age: u64,
+    points: f64,
+    reason: String,
+}
+
+impl ChangeInfo {
+    fn new(change: &ReputationChange, now: Duration) -> Self {
+        Self { age: now.saturating_sub(change.at).as_secs(), points: change.delta, reason: change.reason.clone() }
+    }
+}
+
+/// The kinds with the most bytes first.
+fn traffic(kinds: &[KindTraffic]) -> Vec<KindInfo> {
+    let mut kinds: Vec<&KindTraffic> = kinds.iter().collect();
+    kinds.shared_sort_by_key(|kind| Reverse(kind.bytes.0.saturating_add(kind.bytes.1)));
+    kinds.into_iter().map(KindInfo::from).collect()
 }
 
 /// The messages of one kind on a connection.
@@ -167,11 +209,23 @@ async fn peers(call: Call<NoParameters>) -> Result<Vec<PeerInfo>, RpcError> {
         silent: peer.silent_since.map(|since| snapshot.clock.elapsed.saturating_sub(since).as_secs()),
         clock_offset: peer.clock_offset,
         last_heard: peer.heard_at.map(|at| snapshot.clock.elapsed.saturating_sub(at).as_millis() as f64 / 1_000.0),
-        traffic: peer.kinds.as_ref().map(|kinds| kinds.iter().map(KindInfo::from).collect()),
+        traffic: peer.kinds.as_deref().map(traffic),
         reputation_terms: peer.reputation_terms.iter().map(TermInfo::from).collect(),
         requests_answered: peer.requests.map(|(answered, _)| answered),
         requests: peer.requests.map(|(_, all)| all),
         trouble: snapshot.peer_trouble(node, peer).map(trouble_name),
+        protocol: peer.version,
+        health: peer.health,
+        dropped: peer.drops.iter().map(Counter::from).collect(),
+        last_request: peer.last_request.clone(),
+        last_received: peer.last_received.clone(),
+        receipt_ms: peer.receipt.map(|time| time.as_secs_f64() * 1_000.0),
+        upload_limit: node.peer_bandwidth,
+        reputation_changes: peer
+            .reputation_history
+            .iter()
+            .map(|change| ChangeInfo::new(change, snapshot.clock.elapsed))
+            .collect(),
     };
     Ok(node.peers.iter().map(info).collect())
 }

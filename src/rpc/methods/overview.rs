@@ -27,6 +27,23 @@ pub(crate) struct Overview {
     pub missing_peers: Vec<MissingPeer>,
     /// Newest first. Those of a single node include its earlier runs.
     pub events: Vec<PastEvent>,
+    /// The addresses in its address book that have answered a dial.
+    pub answered_addresses: Option<u32>,
+    /// What peer discovery has done since the node started.
+    pub discovery: Option<Vec<Counter>>,
+}
+
+/// How often something has happened.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub(crate) struct Counter {
+    name: String,
+    count: u64,
+}
+
+impl From<&(String, u64)> for Counter {
+    fn from((name, count): &(String, u64)) -> Self {
+        Self { name: name.clone(), count: *count }
+    }
 }
 
 /// A peer that is not connected.
@@ -47,6 +64,8 @@ pub(crate) struct MissingPeer {
     /// Who ended its last connection: this `node`, the `peer`, or the `network`; `null` if it had none.
     #[schemars(with = "Option<String>")]
     pub ended_by: Option<EndedBy>,
+    /// 64 hexadecimal digits; `null` if it has never answered.
+    pub id: Option<String>,
 }
 
 /// A start, a crash, a lost peer, a ban or the like.
@@ -78,6 +97,7 @@ async fn overview(call: Call<NoParameters>) -> Result<Overview, RpcError> {
             next_attempt: peer.next_attempt.and_then(|at| at.checked_sub(now)).map(|left| left.as_secs()),
             has_other_chain: peer.has_other_chain,
             ended_by: peer.ended_by,
+            id: peer.id.clone(),
         }
     };
     let word = |severity| match severity {
@@ -98,6 +118,8 @@ async fn overview(call: Call<NoParameters>) -> Result<Overview, RpcError> {
         network: run.network.clone(),
         missing_peers: node.absent_peers.iter().map(|peer| missing(peer)).collect(),
         events: events.map(|event| past(event)).collect(),
+        answered_addresses: node.is_running().then_some(node.tried_addresses),
+        discovery: node.is_running().then(|| node.connectivity.iter().map(Counter::from).collect()),
     })
 }
 

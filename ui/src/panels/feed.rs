@@ -229,7 +229,7 @@ pub(super) fn draw_details(ctx: &mut RenderContext<'_>, area: Rect, relay: &Rela
         let receivers = relay.sent_to.iter().flat_map(|name| [(", ".to_owned(), theme.label), named(ctx, name)]).skip(1);
         rows.push(("came from", sender.map(|name| named(ctx, name)).into_iter().collect()));
         rows.push(("went on to", if relay.sent_to.is_empty() { plain("no peer".to_owned()) } else { receivers.collect() }));
-        rows.push(("not relayed", plain(drops(&relay.drops))));
+        rows.push(("dropped", plain(drops(&relay.drops))));
     }
     for (row, (label, words)) in rows.iter().enumerate() {
         let (name, value) = layout::left(layout::row(area, row), LABEL as u16 + 1);

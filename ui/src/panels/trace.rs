@@ -92,7 +92,7 @@ pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, relay: &Relay, scrol
     let (head, rest) = layout::top(inside, if inside.height > 4 { 2 } else { 1 });
     draw_summary(ctx, head, relay);
     if !relay.drops.is_empty() {
-        ctx.line(layout::row(head, 1)).skip(1).put("copies not relayed: ", theme.label).put(&drops(&relay.drops), theme.text);
+        ctx.line(layout::row(head, 1)).skip(1).put("dropped: ", theme.label).put(&drops(&relay.drops), theme.text);
     }
     if relay.hops.is_empty() {
         let path = relay.path.join(" to ");

@@ -21,9 +21,8 @@ const TABLE: Panel = 0;
 const DETAILS: Panel = 1;
 const ADDRESS_BOOK: Panel = 2;
 
-/// Rows that the details of a peer keep however many peers there are, and those that they can fill, without their frame.
+/// Rows that the details of a peer keep however many peers there are, without their frame.
 const MIN_DETAILS: usize = 8;
-const MAX_DETAILS: usize = 18;
 /// Rows of an address book that is worth showing, without its frame.
 const MIN_ADDRESS_BOOK: usize = 4;
 
@@ -128,8 +127,9 @@ impl View for Peers {
 
         // The two share what is left beyond their least sizes.
         let spare = rest.height.checked_sub(min_details + rows(MIN_ADDRESS_BOOK, border));
+        let max_details = rows(PeerDetails::most_rows(area.width), border);
         let details = match spare {
-            Some(spare) if self.has_panel(ctx.ui, ADDRESS_BOOK) => (min_details + spare * 2 / 3).min(rows(MAX_DETAILS, border)),
+            Some(spare) if self.has_panel(ctx.ui, ADDRESS_BOOK) => (min_details + spare * 2 / 3).min(max_details),
             _ => rest.height,
         };
         let (details, address_book) = layout::top(rest, details);

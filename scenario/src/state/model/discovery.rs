@@ -9,6 +9,11 @@ use std::collections::BTreeMap;
 use std::net::Ipv6Addr;
 use std::time::Duration;
 
+/// Values of [`KnownAddress::source`], which RPC has released.
+const GIVEN: &str = "given";
+const KEPT: &str = "kept";
+const FROM_ITSELF: &str = "from itself";
+
 /// Attempts to get a peer since the node started.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
@@ -54,15 +59,15 @@ impl KnownAddress {
     /// `name` returns the name of the node whose id begins with some bytes.
     pub fn new(entry: &BookEntry, name: impl Fn(&[u8]) -> Option<String>) -> Self {
         let source = match &entry.source {
-            None => "given".to_owned(),
-            Some(AddressSource::Own) => "kept".to_owned(),
+            None => GIVEN.to_owned(),
+            Some(AddressSource::Own) => KEPT.to_owned(),
             Some(AddressSource::Seed(seed)) => format!("from {}", sanitize(seed)),
             Some(AddressSource::Ipv4([a, b])) => format!("from {a}.{b}.0.0/16"),
             Some(AddressSource::Ipv6(start)) => {
                 format!("from {}/32", Ipv6Addr::from(u128::from(u32::from_be_bytes(*start)) << 96))
             }
             Some(AddressSource::Node(start)) if entry.node.is_some_and(|node| node.0.starts_with(start)) => {
-                "from itself".to_owned()
+                FROM_ITSELF.to_owned()
             }
             Some(AddressSource::Node(start @ [a, b, c, d, ..])) => {
                 format!("from {}", name(start).unwrap_or_else(|| format!("{:08x}", u32::from_be_bytes([*a, *b, *c, *d]))))
@@ -71,5 +76,15 @@ impl KnownAddress {
         let BookEntry { address, node, has_answered, last_success, failures, state, .. } = *entry;
         let name = node.and_then(|node| name(&node.0));
         Self { address: address.to_string(), name, source, has_answered, last_success, failures, state }
+    }
+
+    /// Its [`source`](Self::source) in words that follow "learned from".
+    pub fn learned_from(&self) -> &str {
+        match self.source.as_str() {
+            GIVEN => "the user",
+            KEPT => "an earlier run",
+            FROM_ITSELF => self.name.as_deref().unwrap_or("that node"),
+            source => source.strip_prefix("from ").unwrap_or(source),
+        }
     }
 }

@@ -88,6 +88,7 @@ mod dozen;
 mod keys;
 mod layout;
 mod payments;
+mod peers;
 mod pointer;
 mod problems;
 mod properties;

@@ -1,6 +1,6 @@
-//! What a node knows about one peer, the most telling facts first.
+//! The few facts about one peer that people look for. `net_peers` has the rest.
 
-use super::{agent, drops, ping};
+use super::{agent, ping};
 use crate::canvas::layout;
 use crate::canvas::line_writer::wrap;
 use crate::panels::absent_peers;
@@ -44,19 +44,25 @@ pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, node: &Node, row: Pe
 }
 
 fn facts(ctx: &RenderContext<'_>, node: &Node, row: PeerRow<'_>) -> Vec<Fact> {
-    let text = ctx.theme.text;
-    let mut facts = match row.connected() {
-        Some(peer) => of_connected(ctx, node, peer),
-        None => of_absent(ctx, node, row),
-    };
-
-    facts.extend(row.address().map(|address| ("address", address.to_owned(), text)));
-    if let Some(peer) = row.last_seen() {
-        facts.extend(versions(ctx, peer));
-        facts.extend(details(peer).into_iter().map(|(label, value)| (label, value, text)));
+    match row.connected() {
+        Some(peer) => [identity(ctx, row), of_connected(ctx, node, peer)].concat(),
+        // Why it is missing matters more than who it is.
+        None => [of_absent(ctx, node, row), identity(ctx, row)].concat(),
     }
-    if row.address() != Some(row.key()) && row.key() != row.name() {
-        facts.push(("id", row.key().to_owned(), text));
+}
+
+fn identity(ctx: &RenderContext<'_>, row: PeerRow<'_>) -> Vec<Fact> {
+    let text = ctx.theme.text;
+    let mut facts = Vec::new();
+    match row.address() {
+        Some(address) => facts.push(("address", address.to_owned(), text)),
+        None if row.key() != row.name() => facts.push(("id", row.key().to_owned(), text)),
+        None => {}
+    }
+
+    if let Some(peer) = row.last_seen() {
+        let agent = agent(ctx, peer);
+        facts.push(("version", if agent.is_empty() { "unknown" } else { agent }.to_owned(), text));
     }
     facts
 }
@@ -65,8 +71,8 @@ fn of_connected(ctx: &RenderContext<'_>, node: &Node, peer: &Peer) -> Vec<Fact> 
     let theme = ctx.theme;
     let is_silent = peer.silent_since.is_some();
     let mut facts = vec![
-        ("last heard", last_heard(ctx, peer), if is_silent { theme.warn } else { theme.text }),
         chain(ctx, node, peer),
+        ("last heard", last_heard(ctx, peer), if is_silent { theme.warn } else { theme.text }),
         ("ping", round_trips(peer), ping(theme, peer).1),
     ];
 
@@ -84,9 +90,6 @@ fn of_connected(ctx: &RenderContext<'_>, node: &Node, peer: &Peer) -> Vec<Fact> 
     let age = format::duration(ctx.snapshot.clock.elapsed.saturating_sub(peer.connected_at));
     let dialer = if peer.direction == Direction::Inbound { "it dialed in" } else { "dialed out" };
     facts.push(("connected", format!("{age}, {dialer}"), theme.text));
-    if let Some(limit) = node.peer_bandwidth {
-        facts.push(("upload", format!("{} of at most {}", format::rate(peer.rate.1), format::rate(limit)), theme.text));
-    }
     facts
 }
 
@@ -123,7 +126,7 @@ fn chain(ctx: &RenderContext<'_>, node: &Node, peer: &Peer) -> Fact {
         }
         _ if peer.is_height_lower_bound => (format!("at least block {height}; it doesn't report its tip"), false),
         _ if peer.height == node.height => (format!("block {height}, same height"), false),
-        _ => (format!("block {height}, as it last said"), false),
+        _ => (format!("reports block {height}"), false),
     };
     ("chain", value, if is_bad { ctx.theme.warn } else { ctx.theme.text })
 }
@@ -151,25 +154,4 @@ fn send_queue(Outbox { messages, bytes, age, dropped }: Outbox) -> String {
         ),
     };
     if dropped > 0 { format!("{waiting}, {} dropped", format::count(dropped)) } else { waiting }
-}
-
-fn versions(ctx: &RenderContext<'_>, peer: &Peer) -> Vec<Fact> {
-    let text = ctx.theme.text;
-    match agent(ctx, peer) {
-        "" => vec![("version", "unknown".to_owned(), text)],
-        agent => vec![("version", agent.to_owned(), text), ("protocol", format!("version {}", peer.version), text)],
-    }
-}
-
-/// What few people need, as far as it is known.
-fn details(peer: &Peer) -> Vec<(&'static str, String)> {
-    let details = [
-        ("health", peer.health.map(|health| format!("{health}% by its ping and answers; the healthiest are asked first"))),
-        ("rate limit", (peer.rate_used > 0).then(|| format!("{}% used", peer.rate_used))),
-        ("not relayed", (!peer.drops.is_empty()).then(|| drops(&peer.drops))),
-        ("last asked", peer.last_request.clone()),
-        ("last sent", peer.last_received.clone()),
-        ("receipt", peer.receipt.map(|time| format!("after {}", format::millis(time)))),
-    ];
-    details.into_iter().filter_map(|(label, value)| Some((label, value?))).collect()
 }

@@ -11,8 +11,11 @@ use crate::style::theme::Theme;
 use crate::widgets::list::{Scroll, rows};
 use ratatui::layout::Rect;
 use ratatui::style::Style;
+use rumormill_node::proto::DropReason;
+use rumormill_node::shared_sort::SharedSort;
 use rumormill_scenario::state::model::{Node, Peer, PeerTrouble};
 use rumormill_scenario::values::format;
+use std::cmp::Reverse;
 use std::time::Duration;
 
 /// Nodes disconnect from peers with this reputation (see section 11 of the protocol).
@@ -27,6 +30,9 @@ const FACTS_SHARE: u16 = 32;
 const TRAFFIC_SHARE: u16 = 31;
 /// The share of the facts beside the two others.
 const NARROW_FACTS_SHARE: u16 = 46;
+/// Rows that the panels can fill, without a frame: side by side, and with the traffic below the reputation.
+const WIDE_ROWS: usize = 9;
+const NARROW_ROWS: usize = 13;
 
 pub(crate) fn reputation_style(theme: &Theme, value: f64) -> Style {
     if value <= DISCONNECT_REPUTATION {
@@ -40,11 +46,25 @@ pub(crate) fn reputation_style(theme: &Theme, value: f64) -> Style {
     }
 }
 
-/// What was dropped, by reason: `duplicate (3 times), rate limit exceeded (1 time)`
+/// What was dropped, the most frequent first: `3 duplicates, 1 message (rate limit exceeded)`
 pub(crate) fn drops(drops: &[(String, u64)]) -> String {
-    let drops = drops.iter().map(|(reason, count)| format!("{reason} ({})", format::plural(*count, "time", "times")));
-    let text = drops.collect::<Vec<_>>().join(", ");
-    if text.is_empty() { "nothing".to_owned() } else { text }
+    let mut drops: Vec<_> = drops.iter().collect();
+    drops.shared_sort_by_key(|(_, count)| Reverse(*count));
+
+    let texts: Vec<String> = drops.into_iter().map(|(reason, count)| dropped(reason, *count)).collect();
+    if texts.is_empty() { "nothing".to_owned() } else { texts.join(", ") }
+}
+
+fn dropped(reason: &str, count: u64) -> String {
+    if is_duplicate(reason) {
+        format::plural(count, "duplicate", "duplicates")
+    } else {
+        format!("{} ({reason})", format::plural(count, "message", "messages"))
+    }
+}
+
+fn is_duplicate(reason: &str) -> bool {
+    reason == DropReason::Duplicate.to_string()
 }
 
 /// The program of a peer. Simulated nodes, which have no address, send a fixed one so that a new release changes no run.
@@ -109,19 +129,22 @@ impl Areas {
     }
 }
 
-/// The three panels, which scroll together.
+/// The three panels. The facts and the reputation scroll together.
 #[derive(Default)]
 pub(crate) struct PeerDetails {
     facts: Scroll,
-    traffic: Scroll,
     reputation: Scroll,
 }
 
 impl PeerDetails {
+    /// The rows that the panels can fill at a width, without a frame.
+    pub(crate) const fn most_rows(width: u16) -> usize {
+        if width >= ROOM_FOR_THREE { WIDE_ROWS } else { NARROW_ROWS }
+    }
+
     pub(crate) fn step(&mut self, by: isize) {
-        for scroll in [&mut self.facts, &mut self.traffic, &mut self.reputation] {
-            scroll.step(by);
-        }
+        self.facts.step(by);
+        self.reputation.step(by);
     }
 
     pub(crate) fn draw(&mut self, ctx: &mut RenderContext<'_>, area: Rect, node: &Node, row: PeerRow<'_>) {
@@ -129,7 +152,7 @@ impl PeerDetails {
 
         let areas = Areas::new(area, Size::of(ctx.buf.area), reputation::sum_rows(peer));
         let has_left = row.connected().is_none();
-        traffic::draw(ctx, areas.traffic, peer, has_left, &mut self.traffic);
+        traffic::draw(ctx, areas.traffic, peer, has_left);
         reputation::draw(ctx, areas.reputation, peer, has_left, &mut self.reputation);
         facts::draw(ctx, areas.facts, node, row, &mut self.facts);
     }

@@ -1,4 +1,4 @@
-//! A peer's reputation as a sum of its causes, followed by its latest changes.
+//! A peer's reputation as a sum of its causes.
 
 use super::reputation_style;
 use crate::canvas::layout;
@@ -93,17 +93,9 @@ pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, peer: &Peer, has_lef
         ctx.line(at).right(POINTS, points, *style).skip(1).put(cause, theme.text);
     }
 
-    // The log has all changes, so these only fill what is left.
-    let rest = layout::top(inside, lines.len() as u16 + 1).1;
-    if rest.height < 2 || peer.reputation_history.is_empty() {
-        return;
-    }
-    ctx.placeholder(rest, "latest changes");
-    for (row, change) in peer.reputation_history.iter().enumerate() {
-        let time = ctx.ui.time(change.at);
-        let points = signed((change.delta * 10.0).round() as i64);
-        let mut writer = ctx.line(layout::row(rest, row + 1));
-        writer.right(POINTS, &points, theme.label).skip(1).put(&time, theme.label).skip(1).put(&change.reason, theme.label);
+    let has_penalty = peer.worst_penalty().is_some();
+    if has_penalty && usize::from(inside.height) > lines.len() + 1 {
+        ctx.placeholder(layout::bottom(inside, 1).1, "Logs has the time of each penalty");
     }
 }
 

@@ -1,11 +1,13 @@
 //! The bytes that a connection has carried in each direction, by kind of message.
 
-use crate::canvas::layout;
+use super::{dropped, is_duplicate};
+use crate::canvas::layout::{self, Size};
 use crate::state::RenderContext;
-use crate::widgets::list::Scroll;
+use crate::style::theme::Theme;
 use ratatui::layout::Rect;
+use ratatui::style::Style;
 use rumormill_node::shared_sort::SharedSort;
-use rumormill_scenario::state::model::Peer;
+use rumormill_scenario::state::model::{KindTraffic, Peer};
 use rumormill_scenario::values::format;
 use std::cmp::Reverse;
 
@@ -16,36 +18,68 @@ const KIND: usize = 13;
 const MAX_KIND: usize = 22;
 /// Columns of the shortest bar that is worth drawing.
 const MIN_BAR: usize = 3;
+/// Rows of the list: the busiest kinds, and one for all others.
+const MAX_ROWS: usize = 5;
+/// With fewer rows, a header would leave none for the busiest kind.
+const ROOM_FOR_HEADER: u16 = 3;
 
 #[derive(Debug, PartialEq, Eq)]
-struct Row<'a> {
-    kind: &'a str,
+struct Row {
+    kind: String,
     /// Received and sent.
     bytes: (u64, u64),
 }
 
-/// The busiest first. They add up to the connection's total.
-fn rows(peer: &Peer) -> Vec<Row<'_>> {
-    let kinds = peer.kinds.as_deref().unwrap_or_default();
-    let mut rows: Vec<Row<'_>> = kinds.iter().map(|traffic| Row { kind: &traffic.kind, bytes: traffic.bytes }).collect();
-    rows.shared_sort_by_key(|row| Reverse(row.bytes.0.saturating_add(row.bytes.1)));
+/// At most `room` rows, the busiest first. They add up to the connection's total.
+fn rows(peer: &Peer, room: usize) -> Vec<Row> {
+    let mut kinds: Vec<_> = peer.kinds.as_deref().unwrap_or_default().iter().collect();
+    kinds.shared_sort_by_key(|kind| Reverse(kind.bytes.0.saturating_add(kind.bytes.1)));
 
-    let rest = rows.iter().fold(peer.bytes, |rest, row| (rest.0.saturating_sub(row.bytes.0), rest.1.saturating_sub(row.bytes.1)));
-    if rest != (0, 0) {
-        rows.push(Row { kind: if rows.is_empty() { "all kinds" } else { "unknown" }, bytes: rest });
+    let needed = kinds.len() + usize::from(remainder(peer, &kinds) != (0, 0));
+    let named = if needed <= room { kinds.len() } else { room.saturating_sub(1) };
+    let (busiest, others) = kinds.split_at(named);
+    let mut rows: Vec<Row> = busiest.iter().map(|kind| Row { kind: kind.kind.to_string(), bytes: kind.bytes }).collect();
+
+    if named < needed {
+        let kind = match (named, others.len()) {
+            (0, _) => "all kinds".to_owned(),
+            (_, 0) => "unknown".to_owned(),
+            (_, count) => format::plural(count as u64, "other", "others"),
+        };
+        rows.push(Row { kind, bytes: remainder(peer, busiest) });
     }
     rows
 }
 
-pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, peer: &Peer, has_left: bool, scroll: &mut Scroll) {
+/// The bytes of a connection that are not of these kinds.
+fn remainder(peer: &Peer, kinds: &[&KindTraffic]) -> (u64, u64) {
+    kinds.iter().fold(peer.bytes, |rest, kind| (rest.0.saturating_sub(kind.bytes.0), rest.1.saturating_sub(kind.bytes.1)))
+}
+
+/// The line below the list. Duplicates are normal in gossip, so any other reason for dropping a message comes first.
+fn remark(theme: &Theme, peer: &Peer) -> Option<(String, Style)> {
+    match peer.drops.iter().max_by_key(|(reason, count)| (!is_duplicate(reason), *count)) {
+        Some((reason, count)) => {
+            let style = if is_duplicate(reason) { theme.label } else { theme.warn };
+            Some((format!("dropped {}", dropped(reason, *count)), style))
+        }
+        None if peer.kinds.is_none() => Some(("not counted by kind here".to_owned(), theme.label)),
+        None => None,
+    }
+}
+
+pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, peer: &Peer, has_left: bool) {
     let theme = ctx.theme;
-    let inside = ctx.frame(area, "Traffic", if has_left { "while connected" } else { "since connected" });
+    let period = if has_left { "while connected" } else { "since connected" };
+    let has_header = area.height.saturating_sub(Size::of(ctx.buf.area).border_rows()) >= ROOM_FOR_HEADER;
+    let note = if has_header { period } else { "total in, out" };
+    let inside = ctx.frame(area, "Traffic", note);
     let inside = layout::inset(inside);
     let room = usize::from(inside.width).saturating_sub(2 * NUMBER);
     let kind = if room > KIND + MIN_BAR { (room / 2).clamp(KIND, MAX_KIND) } else { room };
     let bar = room.saturating_sub(kind + 1);
 
-    let (header, list) = layout::top(inside, u16::from(inside.height > 1));
+    let (header, list) = layout::top(inside, u16::from(has_header));
     let [inbound, outbound] = ctx.glyphs.set.choose(["▼ in", "▲ out"], ["in", "out"]);
     ctx.line(header).left(kind, "kind", theme.label).right(NUMBER, inbound, theme.inbound).end_at(NUMBER).right(
         NUMBER,
@@ -53,12 +87,10 @@ pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, peer: &Peer, has_lef
         theme.outbound,
     );
 
-    let rows = rows(peer);
+    let rows = rows(peer, MAX_ROWS.min(list.height.into()));
     let busiest = rows.iter().map(|row| row.bytes.0).max().unwrap_or(0);
-    let visible = scroll.visible(list.height.into(), rows.len());
-    ctx.mark_cut(&visible, rows.len());
-    for (at, position) in layout::rows(list, visible) {
-        let Row { kind: name, bytes: (received, sent) } = rows[position];
+    for (at, position) in layout::rows(list, 0..rows.len()) {
+        let Row { kind: ref name, bytes: (received, sent) } = rows[position];
         let mut writer = ctx.line(at);
         writer.left(kind, name, theme.text).right(NUMBER, &format::bytes(received), theme.text);
         if bar > 0 {
@@ -66,15 +98,17 @@ pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, peer: &Peer, has_lef
         }
         writer.end_at(NUMBER).right(NUMBER, &format::bytes(sent), theme.text);
     }
-    if peer.kinds.is_none() {
-        ctx.line(layout::row(list, rows.len())).put("not counted by kind here", theme.label);
+
+    if usize::from(list.height) > rows.len()
+        && let Some((text, style)) = remark(theme, peer)
+    {
+        ctx.line(layout::bottom(list, 1).1).put(&text, style);
     }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use rumormill_scenario::state::model::KindTraffic;
 
     #[test]
     fn rows_add_up_to_the_total() {
@@ -85,6 +119,9 @@ mod tests {
             ..Peer::default()
         };
         let expected = [("block", (900, 10)), ("ping", (10, 20)), ("unknown", (90, 0))];
-        assert_eq!(rows(&peer), expected.map(|(kind, bytes)| Row { kind, bytes }));
+        let row = |(kind, bytes): (&str, _)| Row { kind: kind.to_owned(), bytes };
+        assert_eq!(rows(&peer, 3), expected.map(row));
+        assert_eq!(rows(&peer, 2), [("block", (900, 10)), ("1 other", (100, 20))].map(row));
+        assert_eq!(rows(&peer, 1), [row(("all kinds", peer.bytes))]);
     }
 }
