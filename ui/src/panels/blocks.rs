@@ -64,8 +64,8 @@ impl Blocks {
             let block = &node.blocks[position];
             let from = match (&block.from, block.accepted) {
                 (Some(from), _) => from.clone(),
-                (None, 0) => "itself".to_owned(),
-                (None, accepted) => format!("itself, accepted by {accepted}"),
+                (None, 0) => "mined here".to_owned(),
+                (None, accepted) => format!("mined here, reached {}", format::plural(accepted.into(), "peer", "peers")),
             };
             let (miner, color) = ctx.name(&block.miner);
             let cells = [

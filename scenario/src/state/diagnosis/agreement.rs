@@ -106,16 +106,7 @@ pub(super) fn partitioned(snapshot: &Snapshot, partitions: &[Vec<&Node>], proble
     if partitions.iter().filter(is_reported).count() < 2 {
         return;
     }
-    let label = |nodes: &Vec<&Node>| match blocks_behind(snapshot, nodes) {
-        0 => node_set(nodes),
-        // It misses nothing of its own branch.
-        blocks if snapshot.fork().is_some() => {
-            format!("{} ({} shorter)", node_set(nodes), format::plural(blocks, "block", "blocks"))
-        }
-        blocks => format!("{} ({})", node_set(nodes), behind(blocks)),
-    };
-    let labels: Vec<_> = partitions.iter().take(MAX_SETS).map(label).collect();
-    let more = if partitions.len() > MAX_SETS { format!(" and {} more", partitions.len() - MAX_SETS) } else { String::new() };
+
     let numbered = partitions.iter().enumerate();
     let parts: SmallMap<u32, usize> =
         numbered.flat_map(|(part, nodes)| nodes.iter().map(move |node| (node.index, part))).collect();
@@ -126,8 +117,34 @@ pub(super) fn partitioned(snapshot: &Snapshot, partitions: &[Vec<&Node>], proble
         None if let Some(cause) = ban_cause(snapshot, are_apart) => (cause, ""),
         None => ("no link connects them, until one side dials the other".to_owned(), ""),
     };
-    let text = format!("partition {}{more}: {cause}", labels.join(" | "));
+    let text = format!("{}: {cause}", who_is_cut_off(snapshot, partitions));
     report_with_keys(problems, ProblemKind::Partition, Severity::Warning, Subject::Cluster, text, keys);
+}
+
+/// `n2, n3 (4 blocks behind) are cut off from n0, n1`. Of two parts, the smaller one is cut off.
+fn who_is_cut_off(snapshot: &Snapshot, partitions: &[Vec<&Node>]) -> String {
+    if let [first, second] = partitions {
+        let (few, many) = if first.len() < second.len() { (first, second) } else { (second, first) };
+        let verb = if few.len() == 1 { "is" } else { "are" };
+        return format!("{} {verb} cut off from {}", part_label(snapshot, few), part_label(snapshot, many));
+    }
+
+    let mut labels: Vec<_> = partitions.iter().take(MAX_SETS).map(|nodes| part_label(snapshot, nodes)).collect();
+    if partitions.len() > MAX_SETS {
+        labels.push(format!("{} more", partitions.len() - MAX_SETS));
+    }
+    format!("{} parts are cut off from each other ({})", partitions.len(), labels.join("; "))
+}
+
+fn part_label(snapshot: &Snapshot, nodes: &[&Node]) -> String {
+    match blocks_behind(snapshot, nodes) {
+        0 => names(nodes),
+        // It misses nothing of its own branch.
+        blocks if snapshot.fork().is_some() => {
+            format!("{} ({} shorter)", names(nodes), format::plural(blocks, "block", "blocks"))
+        }
+        blocks => format!("{} ({})", names(nodes), behind(blocks)),
+    }
 }
 
 /// A node's block at a height, and when the node received it.

@@ -144,7 +144,7 @@ mod tests {
     fn node_that_is_not_connected_yet_is_starting() {
         let mut snapshot = snapshot(vec![Node { peers: Vec::new(), ..node(0) }]);
         snapshot.clock.elapsed = Duration::from_secs(2);
-        assert_eq!(health(&snapshot), (Some(Severity::Notice), "STARTING 1 of 1".to_owned()));
+        assert_eq!(health(&snapshot), (Some(Severity::Notice), "STARTING".to_owned()));
         assert_eq!(unready(&snapshot).as_deref(), Some("n0 has no peers"));
     }
 

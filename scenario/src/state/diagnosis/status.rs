@@ -241,7 +241,8 @@ fn good_health(snapshot: &Snapshot, assessment: &Assessment) -> (Option<Severity
     }
     // A few nodes may be meant to join later.
     if starting > 0 || to_start > 0 && to_start * 2 >= all {
-        return (Some(Severity::Notice), format!("STARTING {} of {all}", starting + to_start));
+        let text = if all == 1 { "STARTING".to_owned() } else { format!("STARTING {} of {all} nodes", starting + to_start) };
+        return (Some(Severity::Notice), text);
     }
     let syncing = snapshot.nodes.iter().filter(|node| node.state == NodeState::Syncing && node.adversary.is_none()).count();
     match (to_start, syncing) {

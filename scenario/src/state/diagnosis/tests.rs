@@ -129,7 +129,7 @@ fn starting_and_syncing_nodes_are_healthy() {
     assert_no_problems(&snapshot);
     assert_eq!(health(&snapshot), (None, "HEALTHY 1 to start".to_owned()));
     snapshot.nodes[2].state = NodeState::Starting;
-    assert_eq!(health(&snapshot), (Some(Severity::Notice), "STARTING 2 of 4".to_owned()));
+    assert_eq!(health(&snapshot), (Some(Severity::Notice), "STARTING 2 of 4 nodes".to_owned()));
     snapshot.nodes[2].state = NodeState::Ok;
     snapshot.nodes[1].state = NodeState::Syncing;
     snapshot.nodes[1].sync.blocks_per_second = 5.0;
@@ -150,7 +150,7 @@ fn partition_is_reported_with_groups_and_fault() {
     snapshot.faults = vec![snapshots::fault(2, FaultKind::Partition, &[], "", 1, Some(NOW + 41))];
     let found = problem(&snapshot);
     assert_eq!((found.kind, found.subject), (ProblemKind::Partition, Subject::Cluster));
-    assert_eq!(found.text, "partition {n0, n1} | {n2, n3}: links cut by fault #2, 41 s left");
+    assert_eq!(found.text, "n2, n3 are cut off from n0, n1: links cut by fault #2, 41 s left");
     assert_eq!(health(&snapshot).1, "SPLIT n0, n1 | n2, n3");
     snapshot.links[1].cut = false;
     assert_no_problems(&snapshot);

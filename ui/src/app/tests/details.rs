@@ -227,7 +227,7 @@ fn problem(text: &str, keys: &str) -> Problem {
 fn long_problem_is_one_key_away_on_narrow_screens() {
     let app_of = |keys: &str| {
         let mut snapshot = snapshots::cluster(12, snapshots::TICK);
-        snapshot.problems = vec![problem("partition {n0..n5} | {n6..n11}: links cut by fault #1", keys)];
+        snapshot.problems = vec![problem("n6..n11 are cut off from n0..n5: links cut by fault #1", keys)];
         app_with(ThemeName::Default, GlyphSet::Unicode, snapshot)
     };
     let shown = text(&drawn(&mut app_of("u undoes it"), 80, 24));
