@@ -286,7 +286,7 @@ def record_messages(painter):
         terminal.run(1)
         terminal.press("g")
         terminal.run(0.5)
-        terminal.press("jj")
+        terminal.press("j")
         terminal.run(1)
         painter.draw(terminal.screen).save("docs/guide/messages.png", optimize=True)
         terminal.quit()

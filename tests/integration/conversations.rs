@@ -43,7 +43,7 @@ fn second_node_shows_how_it_got_its_blocks_and_records_none_of_it() {
     for text in ["handshake-ack height 3", "get-headers after block 0", "blocks 1 to 3"] {
         bob.expect("", text);
     }
-    bob.expect("j", "Opens the conversation");
+    bob.expect("", "Opens the conversation");
 
     let mut watch = dashboard(home, "watch alice");
     watch.expect("", "1 connected");

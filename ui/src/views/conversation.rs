@@ -75,7 +75,7 @@ impl View for ConversationPage {
     fn perform(&mut self, action: Action, ui: &mut UiState) -> Outcome {
         let sequence = self.sequence(ui);
         match action {
-            Action::NextKind => return Outcome::Prompt(self.rows.diagram.ask(sequence.as_deref(), false)),
+            Action::NextKind => return Outcome::Prompt(self.rows.ask()),
             Action::Enter if ui.focus == DIAGRAM => {
                 // It stays selected while newer rows arrive.
                 self.rows.diagram.step(0, sequence.as_deref());

@@ -34,7 +34,7 @@ fn approved_screens() {
     insta::assert_snapshot!("stage", screen(&mut stage, 130, 40) + &screen(&mut stage, 80, 24));
 
     let mut app = opened(GlyphSet::Unicode);
-    press(&mut app, "gj");
+    press(&mut app, "g");
     let mut screens = screen(&mut app, 130, 40) + &screen(&mut app, 80, 24);
     press(&mut app, "\n");
     screens += &screen(&mut app, 80, 24);
@@ -69,12 +69,12 @@ fn keys_that_are_faster_than_the_node_and_the_screen_lead_to_the_handshake() {
     open(&mut app);
     press(&mut app, "g");
     app.set_snapshot(answered);
-    assert!(screen(&mut app, 80, 24).contains("dialed 10.0.0.1"));
+    assert!(screen(&mut app, 80, 16).contains("dialed 10.0.0.1"));
 
     press(&mut app, "G");
-    assert!(!screen(&mut app, 80, 24).contains("dialed 10.0.0.1"));
+    assert!(!screen(&mut app, 80, 16).contains("dialed 10.0.0.1"));
     press(&mut app, "gjj");
-    assert!(screen(&mut app, 80, 24).contains("dialed 10.0.0.1"));
+    assert!(screen(&mut app, 80, 16).contains("dialed 10.0.0.1"));
 }
 
 #[test]
@@ -84,11 +84,8 @@ fn pings_and_the_messages_of_a_run_are_one_step_away() {
 
     press(&mut app, "/get-block\n");
     app.pages.view(&app.ui).step(&mut app.ui, isize::MIN);
-    let is_on_run = (0..30).any(|_| {
-        press(&mut app, "j");
-        screen(&mut app, 130, 40).contains("This is the first of 12.")
-    });
-    assert!(is_on_run, "{}", screen(&mut app, 130, 40));
+    let page = screen(&mut app, 130, 40);
+    assert!(page.contains("This is the first of 12."), "{page}");
     press(&mut app, "\n");
     assert_eq!(screen(&mut app, 130, 40).matches("─ get-block block ").count(), 12);
 
@@ -106,7 +103,7 @@ fn each_byte_has_the_color_of_its_field() {
     let mut app = App::new(Options { theme: ThemeName::Dark, colors: ColorDepth::Rgb, ..Options::default() });
     app.set_snapshot(played("handshake", Duration::from_secs(10)));
     open(&mut app);
-    press(&mut app, "gj");
+    press(&mut app, "g");
     let buffer = drawn(&mut app, 130, 40);
     let color_of = |wanted: &str| {
         let page = text(&buffer);
@@ -128,4 +125,39 @@ fn it_is_drawn_at_any_size_and_in_ascii() {
             assert!(screen(&mut app, width, height).is_ascii());
         }
     }
+}
+
+#[test]
+fn first_key_lands_on_the_handshake_whose_fields_are_in_words() {
+    let mut app = opened(GlyphSet::Unicode);
+    press(&mut app, "g");
+    let page = screen(&mut app, 200, 55);
+    for expected in ["dialed 10.0.0.1", "Opens the conversation", "178 bytes follow", "compression"] {
+        assert!(page.contains(expected), "{expected} in\n{page}");
+    }
+
+    press(&mut app, "k");
+    assert!(screen(&mut app, 200, 55).contains("a note has none"));
+}
+
+#[test]
+fn discovery_is_hidden_until_it_is_chosen() {
+    let mut app = opened(GlyphSet::Unicode);
+    let page = screen(&mut app, 130, 40);
+    assert!(!page.contains("─ get-peers ") && page.contains("hidden: pings, discovery"), "{page}");
+
+    press(&mut app, "f");
+    let popup = app.popup.as_mut().unwrap();
+    popup.selected = popup.fields.iter().position(|field| field.name == "(discovery)").unwrap();
+    press(&mut app, "+\ng");
+    assert!(screen(&mut app, 130, 40).contains("─ get-peers "));
+}
+
+#[test]
+fn kinds_to_choose_from_begin_with_the_most_frequent() {
+    let mut app = opened(GlyphSet::Unicode);
+    press(&mut app, "f");
+    let fields = &app.popup.as_ref().unwrap().fields;
+    let first: Vec<String> = fields.iter().take(4).map(|field| field.name.to_string()).collect();
+    assert_eq!(first, ["block", "get-block", "ping", "pong"]);
 }

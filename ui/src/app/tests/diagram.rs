@@ -120,13 +120,12 @@ fn repeats_and_kinds_can_be_hidden() {
     let mut app = diagram(&mut elections(3));
     let heartbeats = |app: &mut App| page(app).matches("a_long_name=").count();
     assert!(heartbeats(&mut app) == 1 && page(&mut app).contains("2 repeats hidden"));
-    // The fields are append, heartbeat, request_vote, vote and the repeats.
+    // The fields are four kinds, of which heartbeat is the most frequent, and the repeats.
     press(&mut app, "f");
     (0..4).for_each(|_| _ = press_code(&mut app, KeyCode::Down));
     press(&mut app, "+\n");
     assert_eq!(heartbeats(&mut app), 3);
     press(&mut app, "f");
-    press_code(&mut app, KeyCode::Down);
     press(&mut app, "-\n");
     assert!(heartbeats(&mut app) == 0 && page(&mut app).contains("4 messages hidden"));
     press(&mut app, "/granted\n");

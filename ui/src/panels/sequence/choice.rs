@@ -11,15 +11,29 @@ use std::collections::BTreeSet;
 const NODES: &str = "nodes";
 const ALL: &str = "all";
 const REPEATS: &str = "(repeats)";
+const DISCOVERY: &str = "(discovery)";
 /// What a conversation hides at first.
 const PINGS: [&str; 2] = ["ping", "pong"];
+/// The kinds by which nodes exchange and check addresses. They share one choice, because they would fill the pop-up.
+const DISCOVERY_KINDS: [&str; 9] = [
+    "get-peers",
+    "get-peers-except",
+    "peers",
+    "find-node",
+    "nodes",
+    "check-address",
+    "address-checked",
+    "get-local-address",
+    "local-address",
+];
 /// Kinds that the pop-up lists, so that it fits on a screen of 24 rows.
 const MAX_KINDS: usize = 11;
 
 #[derive(Default)]
 pub(crate) struct Choice {
     pub(super) shows_repeats: bool,
-    pub(super) hidden_kinds: BTreeSet<String>,
+    hidden_kinds: BTreeSet<String>,
+    hides_discovery: bool,
     /// As typed, and their names; `None` for all.
     nodes: Option<(String, Vec<String>)>,
     /// The first column, if not all nodes fit.
@@ -35,8 +49,25 @@ impl Choice {
         self.hidden_kinds = PINGS.map(str::to_owned).into();
     }
 
+    pub(super) const fn hide_discovery(&mut self) {
+        self.hides_discovery = true;
+    }
+
     pub(super) fn hides_only_pings(&self) -> bool {
-        self.hidden_kinds.iter().eq(PINGS)
+        !self.hides_discovery && self.hidden_kinds.iter().eq(PINGS)
+    }
+
+    pub(super) fn hides_pings_and_discovery(&self) -> bool {
+        self.hides_discovery && self.hidden_kinds.iter().eq(PINGS)
+    }
+
+    /// The kinds that a conversation leaves out.
+    pub(super) fn hidden_on_link(&self) -> BTreeSet<String> {
+        let mut kinds = self.hidden_kinds.clone();
+        if self.hides_discovery {
+            kinds.extend(DISCOVERY_KINDS.map(str::to_owned));
+        }
+        kinds
     }
 
     /// Shows the nodes to the left or to the right.
@@ -63,24 +94,44 @@ impl Choice {
         kept.into_iter().map(|index| chosen[index].clone()).collect()
     }
 
+    /// The hidden kinds and the most frequent ones, with whether each is shown. `messages` has the kind of each message.
+    fn kinds(&self, messages: &[&str], most: usize) -> Vec<(String, bool)> {
+        let mut counts: SmallMap<&str, usize> = self.hidden_kinds.iter().map(|kind| (kind.as_str(), 0)).collect();
+        for kind in messages {
+            *counts.get_or_default(kind) += 1;
+        }
+
+        let mut kinds: Vec<&str> = counts.keys().copied().collect();
+        // A hidden kind must stay in the list, or nobody could show it again.
+        kinds.shared_sort_by_key(|kind| (!self.hides(kind), Reverse(counts[kind])));
+        kinds.truncate(most);
+        kinds.shared_sort_by_key(|kind| (Reverse(counts[kind]), *kind));
+        kinds.into_iter().map(|kind| (kind.to_owned(), !self.hides(kind))).collect()
+    }
+
+    /// A pop-up for a conversation. `messages` has the kind of each message, hidden or not.
+    pub(super) fn ask_about_link(&self, mut messages: Vec<&str>) -> PopUp {
+        messages.retain(|kind| !DISCOVERY_KINDS.contains(kind));
+
+        let mut fields = self.kinds(&messages, MAX_KINDS - 1);
+        fields.push((DISCOVERY.to_owned(), !self.hides_discovery));
+        fields.push((REPEATS.to_owned(), self.shows_repeats));
+        PopUp::choices("Show", "Discovery finds addresses. Repeats are folded into a run", fields.into_iter())
+    }
+
     /// A pop-up with the nodes, the hidden kinds and the most frequent ones.
     pub(super) fn ask(&self, sequence: Option<&Sequence>, about_nodes: bool) -> PopUp {
-        let mut counts: SmallMap<&String, usize> = self.hidden_kinds.iter().map(|kind| (kind, 0)).collect();
         let messages = sequence.into_iter().flat_map(|sequence| &sequence.rows).filter_map(|row| row.entry.message());
-        messages.for_each(|message| *counts.get_or_default(&message.kind) += 1);
-        let mut kinds: Vec<_> = counts.keys().copied().collect();
-        kinds.shared_sort_by_key(|kind| (!self.hides(kind), Reverse(counts[kind])));
-        kinds.truncate(MAX_KINDS);
-        kinds.shared_sort();
-        let kinds = kinds.into_iter().map(|kind| (kind.clone(), !self.hides(kind)));
-        let fields = kinds.chain([(REPEATS.to_owned(), self.shows_repeats)]);
-        if sequence.is_none_or(|sequence| sequence.ends.is_some()) {
-            return PopUp::choices("Show", "Repeats are the messages that are folded into a run", fields);
+        let messages: Vec<&str> = messages.map(|message| message.kind.as_str()).collect();
+        let mut fields = self.kinds(&messages, MAX_KINDS);
+        fields.push((REPEATS.to_owned(), self.shows_repeats));
+        if sequence.is_none() {
+            return PopUp::choices("Show", "Repeats are the messages that are folded into a run", fields.into_iter());
         }
 
         let help = "Nodes such as n0,n4..n7. A repeat is a message that says nothing new";
         let nodes = self.nodes.as_ref().map_or(ALL, |(text, _)| text);
-        let mut popup = PopUp::choices("Show", help, fields).with_text(NODES, nodes);
+        let mut popup = PopUp::choices("Show", help, fields.into_iter()).with_text(NODES, nodes);
         popup.selected = if about_nodes { popup.fields.len() - 1 } else { 0 };
         popup
     }
@@ -98,6 +149,7 @@ impl Choice {
         (self.nodes, self.offset) = ((!names.is_empty()).then(|| (text.to_owned(), names)), 0);
         self.hidden_kinds = popup.hidden().map(str::to_owned).collect();
         self.shows_repeats = !self.hidden_kinds.remove(REPEATS);
+        self.hides_discovery = self.hidden_kinds.remove(DISCOVERY);
         Ok(())
     }
 }

@@ -3,6 +3,7 @@
 use super::{Diagram, frame};
 use crate::canvas::layout;
 use crate::canvas::line_writer::wrap;
+use crate::input::popup::PopUp;
 use crate::state::RenderContext;
 use crate::state::listening::Listening;
 use crate::widgets::list::Scroll;
@@ -33,13 +34,26 @@ pub(crate) struct ConversationDiagram {
 
 impl Default for ConversationDiagram {
     fn default() -> Self {
-        let mut diagram = Diagram::default();
-        diagram.choice.hide_pings();
-        Self { diagram, unfolded: BTreeSet::new(), built: None }
+        let mut rows = Self::with_discovery();
+        rows.diagram.choice.hide_discovery();
+        rows
     }
 }
 
 impl ConversationDiagram {
+    fn with_discovery() -> Self {
+        let mut diagram = Diagram::default();
+        diagram.choice.hide_pings();
+        Self { diagram, unfolded: BTreeSet::new(), built: None }
+    }
+
+    /// Asks what to show.
+    pub(crate) fn ask(&self) -> PopUp {
+        let lines = self.built.iter().flat_map(|built| &built.conversation.lines);
+        let kinds = lines.filter(|line| line.frame().is_some()).map(|line| line.counted_as());
+        self.diagram.choice.ask_about_link(kinds.collect())
+    }
+
     /// The current rows; `None` until the node has answered.
     pub(crate) fn update(&mut self, snapshot: &Snapshot, link: &Listening) -> Option<Arc<Sequence>> {
         let Some(conversation) = link.conversation(snapshot) else {
@@ -48,7 +62,7 @@ impl ConversationDiagram {
         };
 
         let filter = ConversationFilter {
-            hidden_kinds: self.diagram.choice.hidden_kinds.clone(),
+            hidden_kinds: self.diagram.choice.hidden_on_link(),
             unfolds_all: self.diagram.choice.shows_repeats,
             unfolded: self.unfolded.clone(),
         };
@@ -123,7 +137,8 @@ pub(crate) fn draw_on_stage(ctx: &mut RenderContext<'_>, area: Rect, node: u32, 
     let (rows, explanation) =
         if area.width >= ROOM_FOR_SIDE { layout::left(area, area.width - SIDE) } else { layout::bottom(area, PURPOSE_ROWS) };
 
-    let mut diagram = ConversationDiagram::default();
+    // A story may be about the exchange of addresses, and a stage has no key to show it.
+    let mut diagram = ConversationDiagram::with_discovery();
     diagram.draw(ctx, rows, &link);
     let latest = diagram.sequence().and_then(|sequence| sequence.rows.iter().rfind(|row| row.entry.message().is_some()));
     diagram.draw_row(ctx, explanation, latest.map(|row| &**row), frame::Part::Fields(&mut Scroll::default()));

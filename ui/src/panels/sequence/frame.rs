@@ -45,6 +45,10 @@ pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, row: Option<(&Glossa
             let lines = paragraph(&row.entry.label().0, inside, ctx.theme.text);
             draw_lines(ctx, inside, &lines, scroll);
         }
+        (Some(_), None, Part::Bytes(_)) => {
+            let inside = ctx.frame(area, "Bytes", "");
+            ctx.placeholder(inside, "a note has none: select an arrow");
+        }
         (.., Part::Fields(_)) => _ = ctx.frame(area, "Message", ""),
         (.., Part::Bytes(_)) => _ = ctx.frame(area, "Bytes", ""),
     }

@@ -34,8 +34,8 @@ const SIZE: u16 = format::BYTES_WIDTH as u16 + 2;
 /// Identifies a row, and its place once it is hidden or forgotten.
 type RowKey = (u64, Duration);
 
-/// No row is earlier, so it stands for whichever comes first.
-const FIRST_ROW: RowKey = (0, Duration::ZERO);
+/// No row has this number and none is earlier, so it stands for the beginning.
+const FIRST_ROW: RowKey = (u64::MAX, Duration::ZERO);
 
 fn key(row: &SequenceRow) -> RowKey {
     (row.number, row.at)
@@ -68,6 +68,14 @@ impl Shown {
         let find = |is_wanted: &dyn Fn(&SequenceRow) -> bool| {
             self.positions.iter().position(|position| is_wanted(&sequence.rows[*position]))
         };
+        // A conversation begins with a note about the dial, but its handshake says more.
+        if row == Some(FIRST_ROW)
+            && sequence.ends.is_some()
+            && let Some(first_message) = find(&|row| row.entry.message().is_some())
+        {
+            return first_message;
+        }
+
         let found = row.and_then(|(number, at)| find(&|row| row.number == number).or_else(|| find(&|row| row.at >= at)));
         found.unwrap_or(self.positions.len().saturating_sub(1))
     }
@@ -135,7 +143,12 @@ impl Diagram {
         };
 
         let shown = self.shown(sequence);
-        let index = shown.index(sequence, self.selected).saturating_add_signed(by);
+        let index = if by == isize::MIN {
+            self.top = None;
+            shown.index(sequence, Some(FIRST_ROW))
+        } else {
+            shown.index(sequence, self.selected).saturating_add_signed(by)
+        };
         self.selected = shown.positions.get(index).map(|position| key(&sequence.rows[*position]));
         if index == 0 {
             self.top = self.selected;
@@ -262,11 +275,14 @@ impl Diagram {
     }
 
     fn hidden_note(&self, sequence: &Sequence, shown: &Shown) -> Option<String> {
-        let hides_only_pings = sequence.ends.is_some() && shown.others == sequence.hidden && self.choice.hides_only_pings();
+        let is_by_kind = sequence.ends.is_some() && shown.others == sequence.hidden;
         let hidden = match (shown.repeats, shown.others) {
             (0, 0) => return None,
             (repeats, 0) => format::plural(repeats, "repeat", "repeats"),
-            (_, others) if hides_only_pings => format::plural(others, "ping", "pings and pongs"),
+            (_, others) if is_by_kind && self.choice.hides_pings_and_discovery() => {
+                return Some(format!("{} hidden: pings, discovery", format::exact(others)));
+            }
+            (_, others) if is_by_kind && self.choice.hides_only_pings() => format::plural(others, "ping", "pings and pongs"),
             (repeats, others) => format::plural(repeats + others, "message", "messages"),
         };
         Some(format!("{hidden} hidden"))

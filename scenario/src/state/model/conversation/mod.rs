@@ -68,6 +68,11 @@ impl ConversationLine {
         self.gist.kind.map_or("unknown", MessageKind::name)
     }
 
+    /// Its kind in statistics and filters, where a variant counts as its main kind: `pong` for `tip-pong`.
+    pub fn counted_as(&self) -> &'static str {
+        self.gist.kind.map_or("unknown", |kind| kind.counted_as().name())
+    }
+
     /// What such a message is for.
     pub fn purpose(&self) -> &'static str {
         self.gist.kind.map_or("This version of the protocol has no such message.", MessageKind::purpose)

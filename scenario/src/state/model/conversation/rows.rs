@@ -30,8 +30,7 @@ pub struct ConversationFilter {
 
 impl ConversationFilter {
     fn hides(&self, line: &ConversationLine) -> bool {
-        let counted_as = line.gist.kind.map(|kind| kind.counted_as().name());
-        line.frame().is_some() && counted_as.into_iter().chain([line.kind()]).any(|kind| self.hidden_kinds.contains(kind))
+        line.frame().is_some() && [line.counted_as(), line.kind()].into_iter().any(|kind| self.hidden_kinds.contains(kind))
     }
 }
 

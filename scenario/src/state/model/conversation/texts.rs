@@ -9,12 +9,32 @@ use rumormill_node::chain::{BlockId, NodeId, Transfer};
 use rumormill_node::proto::Direction;
 use rumormill_node::small_map::SmallMap;
 use rumormill_node::util::sanitize;
-use rumormill_node::wire::{Field, Value, dissect};
+use rumormill_node::wire::{Capabilities, Field, Value, dissect};
 use std::collections::BTreeSet;
 use std::ops::Range;
 
 /// Fields that are amounts of coins.
 const AMOUNTS: [&str; 3] = ["amount", "balance", "fee"];
+/// What each bit of a handshake's capabilities stands for.
+const CAPABILITIES: [(Capabilities, &str); 17] = [
+    (Capabilities::RELAY, "payments"),
+    (Capabilities::DHT, "node lookups"),
+    (Capabilities::QUERY, "one query only"),
+    (Capabilities::PROTOCOLS, "custom protocols"),
+    (Capabilities::CHUNKS, "chunks"),
+    (Capabilities::COMPACT_BLOCKS, "compact blocks"),
+    (Capabilities::RANGES, "block ranges"),
+    (Capabilities::COMPRESSION, "compression"),
+    (Capabilities::SNAPSHOTS, "snapshots"),
+    (Capabilities::ACCEPTANCE, "block receipts"),
+    (Capabilities::REFERRALS, "referrals"),
+    (Capabilities::ANNOUNCE_ONLY, "unasked payments"),
+    (Capabilities::ADDRESS_CHECKS, "address checks"),
+    (Capabilities::UNCHECKED_PORT, "port not checked yet"),
+    (Capabilities::PUNCHING, "hole punching"),
+    (Capabilities::LOCAL_ADDRESSES, "local addresses"),
+    (Capabilities::TIP_PONGS, "tips in pongs"),
+];
 
 /// One field of a frame, in words.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -70,14 +90,14 @@ impl<'a> Glossary<'a> {
 
     /// The fields of a frame, as far as its bytes were kept.
     pub fn fields(&self, line: &ConversationLine) -> Vec<FieldLine> {
-        let fields = line.frame().map(|frame| dissect(&frame.start).fields).unwrap_or_default();
+        let Some(frame) = line.frame() else { return Vec::new() };
         let word = |field: Field| FieldLine {
-            value: self.value(&field),
+            value: capabilities(&field, &frame.start).unwrap_or_else(|| self.value(&field)),
             name: field.name.replace('_', " "),
             depth: field.depth,
             bytes: field.bytes,
         };
-        fields.into_iter().map(word).collect()
+        dissect(&frame.start).fields.into_iter().map(word).collect()
     }
 
     /// The first and the last height of the blocks that a frame or a note is about.
@@ -93,7 +113,7 @@ impl<'a> Glossary<'a> {
     fn value(&self, field: &Field) -> String {
         match &field.value {
             // The length of a frame doesn't include these four bytes, but its size in the diagram does.
-            Value::Number(length) if field.bytes.start == 0 => format!("{length} more bytes"),
+            Value::Number(length) if field.bytes.start == 0 => format!("{length} bytes follow"),
             Value::Number(number) => match u64::try_from(*number) {
                 Ok(amount) if AMOUNTS.contains(&&*field.name) => coins(amount),
                 _ => number.to_string(),
@@ -143,6 +163,22 @@ impl<'a> Glossary<'a> {
     }
 }
 
+/// The features that a field lists, if it is the capabilities of a handshake.
+fn capabilities(field: &Field, frame: &[u8]) -> Option<String> {
+    if field.name != "capabilities" {
+        return None;
+    }
+    let bits = Capabilities(u64::from_le_bytes(frame.get(field.bytes.clone())?.try_into().ok()?));
+
+    let known = CAPABILITIES.iter().filter(|(capability, _)| bits.has(*capability));
+    let mut words: Vec<String> = known.map(|(_, word)| (*word).to_owned()).collect();
+    let unknown = bits.0.count_ones() as usize - words.len();
+    if unknown > 0 {
+        words.push(format!("{unknown} unknown"));
+    }
+    Some(if words.is_empty() { "none".to_owned() } else { words.join(", ") })
+}
+
 /// `block 7`, or `blocks 1 to 19`
 pub(super) fn blocks(first: u64, last: u64) -> String {
     if first == last { format!("block {}", exact(first)) } else { format!("blocks {} to {}", exact(first), exact(last)) }
@@ -160,7 +196,7 @@ pub(super) fn describe(note: &Note) -> (String, Option<Severity>) {
         Note::Malformed { reason } => (format!("cannot read this frame: {reason}"), Some(Critical)),
         Note::Valid { height } => (format!("block {} is valid", exact(*height)), None),
         Note::Invalid { height, reason } => (format!("block {} is invalid: {reason}", exact(*height)), Some(Critical)),
-        Note::Dropped { reason } => (format!("not relayed: {reason}"), Some(Warning)),
+        Note::Dropped { reason } => (format!("dropped this message: {reason}"), Some(Warning)),
         Note::Penalized { points, reason } => (format!("penalty of {}: {reason}", f64::from(*points) / 100.0), Some(Warning)),
         Note::Banned { reason } => (format!("banned the peer: {reason}"), Some(Critical)),
         Note::Mined { height } => (format!("mined block {}", exact(*height)), None),
