@@ -1,4 +1,4 @@
-//! What `rumormill status` says about nodes and clusters that don't run.
+//! What `rumormill status` says about nodes and clusters that don't run, or are frozen.
 
 use crate::error::CliError;
 use crate::lookup::roster::Stopped;
@@ -7,15 +7,19 @@ use crate::output::{align, time_zone, write_stdout};
 use crate::rpc::client::ClientError;
 use crate::session::log;
 use rumormill_node::util::sanitize;
+use rumormill_scenario::state::Happening;
 use rumormill_scenario::values::format;
 use rumormill_scenario::values::shell;
 use rumormill_scenario::{SavedNetwork, system_time};
 use serde_json::{Value, json};
 use std::path::Path;
 use std::process::ExitCode;
+use std::time::Duration;
 
 /// The number of log lines that are listed.
 const LOG_LINES: usize = 10;
+/// A running node leaves a sign of life every second.
+const FROZEN: Duration = Duration::from_secs(2);
 
 /// Reports on a node that couldn't be reached, if it is one of the user's and has ended. Otherwise returns the error.
 pub(super) fn explain(error: ClientError, node: Option<&str>, is_json: bool) -> Result<ExitCode, CliError> {
@@ -25,6 +29,12 @@ pub(super) fn explain(error: ClientError, node: Option<&str>, is_json: bool) -> 
         }
         // It names the command that resumes the cluster.
         return Err(error.into());
+    }
+
+    if let ClientError::Unreachable { node, is_refused: false, .. } = &error
+        && let Some(silence) = silence(node)
+    {
+        return Err(CliError::Runtime(format!("{error}. {silence}")));
     }
 
     let mut crashed = lookup::find(&Query::Any).crashed(system_time());
@@ -45,6 +55,20 @@ pub(super) fn explain(error: ClientError, node: Option<&str>, is_json: bool) -> 
     let list: Vec<String> = crashed.iter().map(|node| format!("{} {}", node.entry.label(), ending(node))).collect();
     let text = sanitize(&format!("{error}. Down: {}", list.join("; ")));
     Err(if matches!(error, ClientError::SeveralNodes(_)) { CliError::Usage(text) } else { CliError::Runtime(text) })
+}
+
+/// Since when one of the user's nodes has been frozen. `None` if it runs, and only its server doesn't answer.
+fn silence(node: &str) -> Option<String> {
+    let entry = lookup::find(&Query::node(node)).on_roster()?.entry?;
+    let last = entry.journal().pop()?;
+    let now = system_time();
+    let age = now.since(last.at);
+    if !matches!(last.what, Happening::Silent { .. }) || age < FROZEN {
+        return None;
+    }
+
+    let time = time_zone::LOCAL.date_and_time(last.at, now);
+    Some(format!("Its process exists, but has given no sign of life since {time}, {} ago", format::duration(age)))
 }
 
 /// What a cluster will resume with.

@@ -100,6 +100,35 @@ fn node_is_found_by_all_that_is_printed_for_it() {
 }
 
 #[test]
+fn status_of_a_frozen_node_says_since_when() {
+    let home = tempfile::tempdir().unwrap();
+    let home = home.path();
+    let ann = node(home, "ann", "");
+    signal(&ann, Signal::STOP);
+
+    let (code, _, error) = run_in(home, "status ann");
+    assert!(code == Some(1) && error.contains("does not answer") && error.contains("no sign of life since "), "{error}");
+}
+
+#[test]
+fn rpc_has_the_details_that_the_peers_view_leaves_out() {
+    let home = tempfile::tempdir().unwrap();
+    let home = home.path();
+    let _ann = node(home, "ann", "");
+    let address = status(home, "ann")["address"].as_str().unwrap().to_owned();
+    let _ben = node(home, "ben", &address);
+
+    let peers = result_when(home, "net_peers --node ben", |peers| peers[0]["ready"] == true);
+    assert_eq!(peers[0]["protocol"], 1);
+    for field in ["health", "dropped", "last_request", "last_received", "receipt_ms", "upload_limit", "reputation_changes"] {
+        assert!(peers[0].get(field).is_some(), "{field} in {peers}");
+    }
+    result_when(home, "node_overview --node ben", |overview| {
+        overview["answered_addresses"] == 1 && overview["discovery"].is_array()
+    });
+}
+
+#[test]
 fn watch_shows_what_happened_before_it_began() {
     let home = tempfile::tempdir().unwrap();
     let home = home.path();
