@@ -5,7 +5,7 @@ use rumormill_node::chain::{PaymentStatus, TxId};
 use rumormill_node::proto::{ConnectionId, Event, NodeEvent};
 use rumormill_scenario::limits::MAX_SAMPLE_PAYMENT;
 use rumormill_scenario::state::model::LogLevel;
-use rumormill_scenario::state::{Names, describe, is_users_payment, level};
+use rumormill_scenario::state::{Names, Routine, describe, is_users_payment, level};
 use rumormill_scenario::values::format::coins;
 use std::sync::atomic::{AtomicU64, Ordering};
 use tracing::Level;
@@ -14,6 +14,7 @@ use tracing::Level;
 pub(crate) struct EventLog {
     names: Names,
     sync_target: AtomicU64,
+    routine: Routine,
     /// The payments of users among the latest events. The node reports the status of a payment just before its submission.
     kept: Vec<TxId>,
     /// Small payments to the node in the latest block, which share a line. Nothing tells whether a user or a generator has made them.
@@ -24,12 +25,22 @@ pub(crate) struct EventLog {
 
 impl EventLog {
     pub(crate) fn new(names: Names) -> Self {
-        Self { names, sync_target: AtomicU64::default(), kept: Vec::new(), received: Vec::new(), height: 0 }
+        Self {
+            names,
+            sync_target: AtomicU64::default(),
+            routine: Routine::default(),
+            kept: Vec::new(),
+            received: Vec::new(),
+            height: 0,
+        }
     }
 
     pub(crate) fn add(&mut self, event: NodeEvent) {
+        self.names.follow(event.node, &event.event);
+
         let is_users = is_users_payment(&event.event, MAX_SAMPLE_PAYMENT);
-        let mut level = level_of(&event, &self.sync_target);
+        let level =
+            level_of(&event, &self.sync_target).map(|usual| self.routine.level(event.at, event.node, &event.event, usual));
         match event.event {
             Event::Payment { status: PaymentStatus::Confirmed { height, .. }, is_received: true, .. } if !is_users => {
                 if self.height != height {
@@ -44,11 +55,7 @@ impl EventLog {
             }
             _ => {
                 self.write_received();
-                let mut is_users = false;
-                if let Event::TransactionAccepted { id, from: None } = event.event {
-                    is_users = self.kept.contains(&id);
-                    level = if is_users { level } else { Some(LogLevel::Debug) };
-                }
+                let is_users = matches!(event.event, Event::TransactionAccepted { id, from: None } if self.kept.contains(&id));
                 self.kept.clear();
                 write(&event, &self.names, level, is_users);
             }
@@ -86,15 +93,23 @@ fn level_of(event: &NodeEvent, sync_target: &AtomicU64) -> Option<LogLevel> {
     level(&event.event, sync_target.load(Ordering::Relaxed)).map(|(level, _)| level)
 }
 
+fn sentence(event: &Event, names: &Names) -> String {
+    let text = describe(event, names, &|connection: ConnectionId| format!("connection {}", connection.0));
+    match event {
+        // A name is only a claim, so the file says once who has made it.
+        Event::NewPeer { peer, .. } => format!("{text}, id {}", peer.short()),
+        _ => text,
+    }
+}
+
 fn write(event: &NodeEvent, names: &Names, level: Option<LogLevel>, is_users_payment: bool) {
-    let peer_name = |connection: ConnectionId| format!("connection {}", connection.0);
     /// Logs with a level and a name that are known only at run time.
     macro_rules! log {
         ($level:expr, $name:expr) => {
             // The event is described only if the level is enabled.
             tracing::event!(
                 name: $name, target: EVENT_TARGET, $level,
-                { node = %names.node(event.node) }, "{}", describe(&event.event, names, &peer_name)
+                { node = %names.node(event.node) }, "{}", sentence(&event.event, names)
             )
         };
     }

@@ -1,6 +1,6 @@
 use super::*;
-use rumormill_node::chain::{AccountId, BlockId, ChainSpec, PaymentStatus, Transfer, TxId};
-use rumormill_node::proto::{Event, NodeEvent, Time};
+use rumormill_node::chain::{AccountId, BlockId, ChainSpec, NodeId, PaymentStatus, Transfer, TxId};
+use rumormill_node::proto::{ConnectionId, DialError, Event, NodeEvent, Time};
 use rumormill_scenario::state::Names;
 use std::cell::Cell;
 use std::io::Write;
@@ -153,5 +153,40 @@ fn environment_filter_ignores_what_is_not_for_this_program() {
         ("rumormill=debug", LogLevel::Debug),
     ] {
         assert_eq!(level(text), expected, "{text}");
+    }
+}
+
+#[test]
+fn lines_have_the_names_of_screens_and_a_failing_address_has_one() {
+    let (sender, written) = std::sync::mpsc::channel();
+    let thread =
+        WriterThread::start(move |_, line: &[u8]| sender.send(String::from_utf8_lossy(line).into_owned()).unwrap()).unwrap();
+    let lines =
+        registry().with(parse_filter("info").unwrap()).with(fmt::layer().with_writer(thread.records.clone()).with_ansi(false));
+
+    let own = NodeId([0xcd; 32]);
+    let peer = NodeId([0xab; 32]);
+    let address = ([127, 0, 0, 1], 8081).into();
+    let failure = Event::DialFailed { address, reason: DialError::Refused, retry_in: Duration::from_secs(1) };
+    let agent = "rumormill/0.1.4 (bob)".to_owned();
+    let events = [
+        Event::Started { id: own, height: 0, tip: BlockId([0; 32]), balance: 0, max_peers: 8, mining: None },
+        Event::Listening { address: ([127, 0, 0, 1], 8080).into() },
+        failure.clone(),
+        failure,
+        Event::NewPeer { connection: ConnectionId(1), peer, address, agent, version: 1, height: 0 },
+        Event::Unbanned { peer },
+    ];
+    tracing::subscriber::with_default(lines, || {
+        let mut log = EventLog::new(Names::new(&[own.short()]));
+        for event in events {
+            log.add(NodeEvent { at: Time(0), node: 0, event });
+        }
+    });
+    drop(thread);
+
+    let text: String = written.iter().collect();
+    for expected in ["cannot connect", "new peer bob at", "id abababab", "the ban of bob has ended node=:8080"] {
+        assert_eq!(text.matches(expected).count(), 1, "{expected} in\n{text}");
     }
 }

@@ -15,7 +15,7 @@ use crate::state::records::{Incident, Record, RunInfo};
 use crate::state::topics::journal::Journal;
 use crate::state::topics::log::{LogEntry, is_users_payment};
 use crate::state::topics::time::RunTime;
-use crate::state::wording::{self, Echoes, RecentEvents, Setting, feed, incidents};
+use crate::state::wording::{self, Echoes, RecentEvents, Routine, Setting, feed, incidents};
 use networks::Networks;
 use rumormill_node::proto::{Event, NodeEvent, Time};
 use serde_json::value::RawValue;
@@ -33,6 +33,7 @@ pub struct RunState {
     pub(super) fold: Fold,
     events: RecentEvents,
     echoes: Echoes,
+    routine: Routine,
     networks: Networks,
 }
 
@@ -114,6 +115,7 @@ impl RunState {
     fn log_event(&mut self, at: RunTime, index: u32, event: &Event) {
         let Some(node) = self.fold.nodes.get(&index) else { return };
         let Some((level, target)) = wording::level(event, node.sync.target()) else { return };
+        let level = self.routine.level(self.fold.start() + at.output(), index, event, level);
         if level > self.log_level {
             return;
         }

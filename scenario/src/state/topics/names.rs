@@ -5,6 +5,7 @@ use crate::state::model::replace_ids;
 use crate::state::records::{NamedPeer, RunInfo};
 use crate::values::format::short_id;
 use rumormill_node::chain::{AccountId, NodeId};
+use rumormill_node::proto::Event;
 use rumormill_node::small_map::SmallMap;
 use std::borrow::Cow;
 use std::collections::{HashMap, VecDeque};
@@ -129,6 +130,19 @@ impl Names {
         *self.nodes.get_mut(index as usize)? = port;
         self.unnamed.insert(index, CalledBy::Port);
         Some(id)
+    }
+
+    /// Takes what an event of a single node tells about its own name, or that of a peer.
+    pub fn follow(&mut self, node: u32, event: &Event) {
+        match event {
+            Event::Started { id, .. } => {
+                self.set_id(node, *id);
+                self.name_by_id(node, *id);
+            }
+            Event::Listening { address } => _ = self.name_by_port(node, *address, true),
+            Event::NewPeer { peer, agent, address, .. } => _ = self.learn(*peer, agent, *address),
+            _ => {}
+        }
     }
 
     pub(crate) fn is_unnamed(&self, index: u32) -> bool {

@@ -6,7 +6,7 @@
 //!
 //! | Sentence | Steps |
 //! |---|---|
-//! | A log line, for most events | `labels` gives its level and its words. `event_lines` prints these for a run without a dashboard |
+//! | A log line, for most events | `labels` gives its level and its words, and `routine` lowers the level of those that would crowd a log. `event_lines` prints these for a run without a dashboard |
 //! | An entry in the list of events, for the few that matter later | `incidents` picks it out, and `echoes` drops what the other end of a link has already reported. `recent_events` groups incidents into rows and words them, and `feed` adds some among the relayed messages |
 
 mod echoes;
@@ -15,12 +15,14 @@ pub(super) mod feed;
 pub(super) mod incidents;
 mod labels;
 mod recent_events;
+mod routine;
 mod sync_line;
 
 pub(super) use echoes::Echoes;
 pub use event_lines::{Format, LineTime, Lines, affects_lines};
 pub use labels::{describe, level};
 pub(super) use recent_events::RecentEvents;
+pub use routine::Routine;
 pub use sync_line::progress_bar;
 
 use crate::state::fold::Fold;

@@ -1,9 +1,12 @@
 //! The dashboard of watched nodes.
 
 use super::*;
+use rumormill_node::proto::{DialError, Event};
 use rumormill_scenario::state::model::{Direction, RunKind};
 use rumormill_scenario::state::{Happening, Incident, NamedPeer, RunEvent};
+use rumormill_scenario::testing::run::transaction;
 use rumormill_scenario::testing::run::{Run, id};
+use std::time::Duration;
 
 /// Twenty minutes in which carol has crashed, alice has banned a peer, visitors have come and gone, and bob has fallen silent.
 fn watched() -> Snapshot {
@@ -63,4 +66,20 @@ fn all_views_fit_any_screen() {
         let page = text(&drawn(&mut app, width, height));
         assert!(page.is_ascii(), "{page}");
     }
+}
+
+#[test]
+fn log_has_no_generated_payments_and_one_warning_for_an_address_that_keeps_failing() {
+    let mut run = Run::of_kind(RunKind::Node, &["ben"], 1_700_000_000);
+    run.started(0, 0, 0);
+    let address = ([127, 0, 0, 1], 8009).into();
+    for second in 1..10 {
+        run.event(second * 1_000, 0, Event::DialFailed { address, reason: DialError::Refused, retry_in: Duration::from_secs(1) });
+        run.event(second * 1_000, 0, Event::TransactionAccepted { id: transaction(second), from: None });
+    }
+
+    let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, Arc::unwrap_or_clone(run.snapshot(10_000)));
+    press(&mut app, "8");
+    let page = text(&drawn(&mut app, 130, 40));
+    assert_eq!(["trying again", "submitted"].map(|text| page.matches(text).count()), [1, 0], "{page}");
 }
