@@ -54,8 +54,15 @@ impl Snapshot {
 
     /// The nodes of each side while faults split the network; empty otherwise.
     pub fn sides(&self) -> Vec<Vec<u32>> {
-        let sides = if self.links.iter().any(|link| link.cut) { partitions(self) } else { Vec::new() };
-        let indices = |side: &Vec<&Node>| side.iter().map(|node| node.index).collect();
-        sides.iter().filter(|_| sides.len() > 1).map(indices).collect()
+        if self.links.iter().any(|link| link.cut) { self.nodes_of_parts() } else { Vec::new() }
+    }
+
+    /// The nodes of each part while the network is split, whatever has split it; empty otherwise.
+    pub fn nodes_of_parts(&self) -> Vec<Vec<u32>> {
+        let parts = partitions(self);
+        if parts.len() < 2 {
+            return Vec::new();
+        }
+        parts.iter().map(|part| part.iter().map(|node| node.index).collect()).collect()
     }
 }

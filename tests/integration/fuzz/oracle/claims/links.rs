@@ -1,9 +1,9 @@
-//! Links that are silent or keep dropping, and bans that keep nodes apart.
+//! Links that are silent or keep dropping, bans that keep nodes apart, and the cells of the matrix.
 
 use super::super::situations::Situation;
 use super::super::truth::{Fact, Truth};
 use super::{Claim, Examination, SAMPLE};
-use rumormill_scenario::state::diagnosis::LinkTrouble;
+use rumormill_scenario::state::diagnosis::{LinkState, LinkStates, LinkTrouble};
 use rumormill_scenario::state::model::{Link, LinkEnd, Node, ProblemKind, Severity};
 use std::time::Duration;
 
@@ -27,6 +27,7 @@ pub(super) fn check(exam: &mut Examination<'_>) {
     }
     if exam.view.only.is_none() {
         bans(exam);
+        cells(exam);
     }
 }
 
@@ -119,5 +120,32 @@ fn bans(exam: &mut Examination<'_>) {
     for problem in exam.view.snapshot.problems.iter().filter(|problem| is_separation(&problem.kind)) {
         let is_named = bans.iter().any(|(node, banned)| problem.text.contains(&format!("n{node} has banned n{banned} ")));
         exam.expect(Claim::BanAsCause, is_named, || format!("bans are the cause of \"{}\"", problem.text));
+    }
+}
+
+/// The cell of the matrix for each two running nodes.
+fn cells(exam: &mut Examination<'_>) {
+    let truth = exam.truth;
+    let snapshot = &exam.view.snapshot;
+    let states = LinkStates::new(snapshot, &exam.view.assessment);
+    let running: Vec<u32> = snapshot.nodes.iter().filter(|node| node.is_running()).map(|node| node.index).collect();
+
+    for (position, &one) in running.iter().enumerate() {
+        for &other in &running[position + 1..] {
+            let directions = [(one, other), (other, one)];
+            let is_connected = directions.iter().any(|(from, to)| truth.peers(*from).contains(to));
+            let is_cut = directions.iter().any(|(from, to)| truth.simulation.link(*from as usize, *to as usize).cut);
+            let was_lost = directions.iter().any(|(from, to)| !losses(truth, *from, *to).is_empty());
+            let has_wire = directions.iter().any(|(from, to)| !waits(truth, *from, *to).is_empty());
+
+            let state = states.between(one, other);
+            let is_true = match state {
+                Some(LinkState::Cut) => is_cut,
+                Some(LinkState::Lost) => !is_connected && was_lost,
+                Some(LinkState::Banned) | None => !is_connected,
+                Some(_) => has_wire,
+            };
+            exam.expect(Claim::LinkCell, is_true, || format!("the link n{one}-n{other} is shown as {state:?}"));
+        }
     }
 }

@@ -107,6 +107,7 @@ pub(super) enum Claim {
     BanAsCause,
     ClockOffset,
     ClockBehindChain,
+    LinkCell,
 }
 
 impl Claim {
@@ -116,7 +117,7 @@ impl Claim {
             Self::StageFigure | Self::Curve => &[Viewer::Cluster],
             Self::Agreement => &[Viewer::Cluster, Viewer::Operator],
             Self::Fork | Self::Split | Self::Path | Self::Conversation => &[Viewer::Cluster],
-            Self::SilentLink | Self::BanAsCause => &[Viewer::Cluster, Viewer::Operator],
+            Self::SilentLink | Self::BanAsCause | Self::LinkCell => &[Viewer::Cluster, Viewer::Operator],
             Self::DroppingLink => &[Viewer::Cluster, Viewer::Node, Viewer::Operator],
             Self::OldValues => &[Viewer::Cluster, Viewer::Watcher, Viewer::Operator],
             Self::UnknownValues => &[Viewer::Operator],

@@ -1,0 +1,140 @@
+//! Gives each link between two observed nodes one state, including the links that have no connection at the moment.
+
+use super::{Assessment, LinkTrouble};
+use crate::state::model::{Link, LinkEnd, Node, PeerTrouble, Snapshot};
+use rumormill_node::small_map::SmallMap;
+use std::time::Duration;
+
+/// A slow link has at least this latency, and more than twice that of the usual link.
+const SLOW: Duration = Duration::from_millis(25);
+
+/// The mildest comes first.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[non_exhaustive]
+pub enum LinkState {
+    Open,
+    Slow,
+    /// One end waits in vain for the other.
+    Silent,
+    /// It is connected now, but keeps dropping.
+    Unsteady,
+    /// Its connection has broken lately, and there is no new one.
+    Lost,
+    /// One end has banned the other.
+    Banned,
+    /// A fault cuts it.
+    Cut,
+}
+
+impl LinkState {
+    pub const fn word(self) -> &'static str {
+        match self {
+            Self::Open => "open",
+            Self::Slow => "slow",
+            Self::Silent => "silent",
+            Self::Unsteady => "unsteady",
+            Self::Lost => "lost",
+            Self::Banned => "banned",
+            Self::Cut => "cut",
+        }
+    }
+
+    /// Whether its ends have a connection that nothing is known to have ended.
+    pub fn is_connected(self) -> bool {
+        self < Self::Lost
+    }
+}
+
+/// The states of all links, by the indices of their nodes.
+#[derive(Debug, Default)]
+pub struct LinkStates(SmallMap<(u32, u32), LinkState>);
+
+impl LinkStates {
+    pub fn new(snapshot: &Snapshot, assessment: &Assessment) -> Self {
+        let mut states = Self::default();
+        let slow = slow_latency(snapshot);
+        for link in &snapshot.links {
+            let LinkEnd::Node(to) = link.to else { continue };
+            if let Some((one, other)) = snapshot.node(link.from).zip(snapshot.node(to)) {
+                states.0.insert((link.from, to), of_listed(snapshot, assessment, link, [one, other], slow));
+            }
+        }
+
+        let running: Vec<&Node> = snapshot.nodes.iter().filter(|node| node.is_running()).collect();
+        for node in &running {
+            for other in running.iter().filter(|other| other.index != node.index) {
+                if let Some(state) = of_missing(node, other) {
+                    states.add_missing(ends(node.index, other.index), state);
+                }
+            }
+        }
+        states
+    }
+
+    /// A link that is connected again has got over what its ends remember.
+    fn add_missing(&mut self, ends: (u32, u32), state: LinkState) {
+        let known = self.0.get_or_insert_with(ends, || state);
+        if !known.is_connected() {
+            *known = state.max(*known);
+        }
+    }
+
+    pub fn between(&self, one: u32, other: u32) -> Option<LinkState> {
+        self.0.get(&ends(one, other)).copied()
+    }
+
+    /// Each link once, with its lower index first.
+    pub fn iter(&self) -> impl Iterator<Item = ((u32, u32), LinkState)> {
+        self.0.iter().map(|(ends, state)| (*ends, *state))
+    }
+}
+
+fn ends(one: u32, other: u32) -> (u32, u32) {
+    (one.min(other), one.max(other))
+}
+
+fn of_listed(snapshot: &Snapshot, assessment: &Assessment, link: &Link, [one, other]: [&Node; 2], slow: Duration) -> LinkState {
+    if link.cut {
+        return LinkState::Cut;
+    }
+
+    // The end that still runs hasn't noticed yet, or the watcher has lost sight of the other one.
+    let has_absent_end = !one.is_running() || !other.is_running();
+    match assessment.link_trouble(link) {
+        Some(LinkTrouble::Dropping(_)) => LinkState::Unsteady,
+        Some(_) => LinkState::Silent,
+        None if finds_silent(snapshot, one, other) || finds_silent(snapshot, other, one) => LinkState::Silent,
+        None if has_absent_end && !one.is_silent && !other.is_silent => LinkState::Lost,
+        None if link.latency().is_some_and(|latency| latency > slow) => LinkState::Slow,
+        None => LinkState::Open,
+    }
+}
+
+fn finds_silent(snapshot: &Snapshot, node: &Node, other: &Node) -> bool {
+    let mut connections = node.peers.iter().filter(|peer| peer.node == Some(other.index));
+    connections.any(|peer| matches!(snapshot.peer_trouble(node, peer), Some(PeerTrouble::Silent(_))))
+}
+
+/// Why a node has no connection to another, if it knows a reason.
+fn of_missing(node: &Node, other: &Node) -> Option<LinkState> {
+    if node.bans.iter().any(|ban| ban.id == other.id) {
+        return Some(LinkState::Banned);
+    }
+    // A link that broke because the other node went down was no fault of the link.
+    let has_broken = node.broken_links.iter().any(|broken| broken.node == Some(other.index) && broken.at > other.started_at);
+    has_broken.then_some(LinkState::Lost)
+}
+
+/// The latency above which a link of this network counts as slow.
+pub fn slow_latency(snapshot: &Snapshot) -> Duration {
+    let mut latencies: Vec<Duration> = snapshot.links.iter().filter_map(Link::latency).collect();
+    latencies.sort_unstable();
+    latencies.get(latencies.len() / 2).map_or(SLOW, |usual| usual.saturating_mul(2).max(SLOW))
+}
+
+impl Link {
+    /// As configured, because that keeps still, or else as measured.
+    pub fn latency(&self) -> Option<Duration> {
+        self.configured.map(|(there, back)| there.latency.max(back.latency)).or(self.rtt.map(|rtt| rtt / 2))
+    }
+}
