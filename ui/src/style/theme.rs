@@ -122,7 +122,8 @@ impl Theme {
             bad: style(palette.bad),
             inbound: style(palette.inbound),
             outbound: style(palette.outbound),
-            link: adjusted(palette.line, LINE_CONTRAST),
+            // A projector washes out thin lines.
+            link: style(palette.line),
             hot: style(palette.inbound),
             branches: [first, second, bold, first.underlined(), second.underlined()],
             nodes: palette.nodes.map(style),
@@ -220,7 +221,7 @@ impl Theme {
                 bad: bold.add_modifier(Modifier::UNDERLINED),
                 inbound: plain,
                 outbound: bold,
-                link: dim,
+                link: plain,
                 hot: bold,
                 branches: [plain, bold, plain.add_modifier(Modifier::UNDERLINED), dim, bold.add_modifier(Modifier::UNDERLINED)],
                 ..base
