@@ -18,8 +18,12 @@ impl App {
             }
             _ if self.popup.is_some() => {}
             Hit::Tab(view) => return self.act(Action::Show(view)),
-            Hit::Node(_) | Hit::Column(_) | Hit::Row(_) if self.problems.is_some() => self.problems = None,
+            Hit::Node(_) | Hit::Link(..) | Hit::Column(_) | Hit::Row(_) if self.problems.is_some() => self.problems = None,
             Hit::Node(index) => self.ui.select_node(index),
+            Hit::Link(from, to) => {
+                self.ui.select_node(from);
+                self.ui.link_to = Some(to);
+            }
             Hit::Column(column) => {
                 if let Some(table) = self.pages.view(&self.ui).table(&self.ui) {
                     table.sort_by(column);

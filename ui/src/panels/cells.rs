@@ -89,6 +89,7 @@ pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, content: CellContent
     let spread = ctx.ui.spread.title(&snapshot.clock).filter(|_| shows_spread);
     let note = colors.map(|colors| format!("colors: {}", colors.name)).or(spread);
     let inside = ctx.frame(area, "Network", &note.unwrap_or_else(|| content.title().to_owned()));
+    ctx.mark_undrawn_links(snapshot.links.len(), "");
     let (area, legend) = layout::bottom(inside, if inside.height >= 8 { 2 } else { u16::from(inside.height >= 4) });
     if area.is_empty() {
         return;

@@ -2,6 +2,7 @@
 
 use super::peer_details::reputation_style;
 use super::relays::contains;
+use super::topology::matrix::{self, SharedRows};
 use super::{bandwidth, track_record, values};
 use crate::canvas::layout::{self, Size};
 use crate::canvas::line_writer::width;
@@ -51,6 +52,8 @@ const TITLES: &[&str] = &[
 
 /// Columns for the sign of the selected node, or of a marked one.
 const SIGN: usize = 1;
+/// Columns for its letter in a matrix.
+const LETTER: u16 = 2;
 /// Position of the column, and the most that it is widened for its bar.
 const REPUTATION: usize = 8;
 const MAX_BAR: usize = 11;
@@ -236,6 +239,25 @@ impl Nodes {
     }
 
     pub(crate) fn draw(&mut self, ctx: &mut RenderContext<'_>, area: Rect) {
+        let inside = self.draw_frame(ctx, area);
+        self.draw_rows(ctx, inside);
+    }
+
+    /// Draws it with the letters by which a matrix of links names the nodes.
+    pub(crate) fn draw_beside_matrix(&mut self, ctx: &mut RenderContext<'_>, area: Rect) -> SharedRows {
+        let inside = self.draw_frame(ctx, area);
+        let (letters, table) = layout::left(layout::bottom(inside, matrix::LEGEND_ROWS).0, LETTER);
+        let rows = self.draw_rows(ctx, table);
+
+        let style = ctx.theme.label;
+        for (y, node) in &rows {
+            let letter = matrix::letter(ctx.snapshot.position(*node).unwrap_or_default());
+            ctx.line(Rect { y: *y, height: 1, ..letters }).end_at(1).put(letter, style);
+        }
+        rows
+    }
+
+    fn draw_frame(&self, ctx: &mut RenderContext<'_>, area: Rect) -> Rect {
         let (ui, snapshot) = (ctx.ui, ctx.snapshot);
         let notes = [
             ui.link_to.map(|to| format!("link {}-{}", snapshot.node_name(ui.node), snapshot.node_name(to))),
@@ -245,14 +267,14 @@ impl Nodes {
         ];
         let mut parts: Vec<_> = notes.into_iter().flatten().map(|note| (note, ctx.theme.title)).collect();
         parts.extend(trouble_counts(ctx));
-        let inside = ctx.frame_with_counts(area, "Nodes", parts);
-        self.draw_rows(ctx, inside);
+        ctx.frame_with_counts(area, "Nodes", parts)
     }
 
     /// Draws the table without a border.
-    pub(crate) fn draw_rows(&mut self, ctx: &mut RenderContext<'_>, area: Rect) {
+    pub(crate) fn draw_rows(&mut self, ctx: &mut RenderContext<'_>, area: Rect) -> SharedRows {
         let nodes = &ctx.snapshot.nodes;
-        let Some(first) = nodes.first().filter(|_| !area.is_empty()) else { return };
+        let mut drawn = SharedRows::new();
+        let Some(first) = nodes.first().filter(|_| !area.is_empty()) else { return drawn };
         let cells = cells(nodes);
         // The last column does not touch the frame.
         let (area, strips) = layout::left(area, area.width - strip_columns(ctx, area));
@@ -272,7 +294,8 @@ impl Nodes {
         track_record::header(ctx, strip_at(header));
         let rows = self.rows(ui);
         if rows.is_empty() {
-            return ctx.placeholder(list, "no match; Esc clears the filter");
+            ctx.placeholder(list, "no match; Esc clears the filter");
+            return drawn;
         }
         let is_trouble: Vec<bool> = rows.iter().map(|(node, _)| ctx.condition(node).is_trouble()).collect();
         let folded = self.0.scroll.fold(selected_row(&rows, ui), list.height.into(), &is_trouble);
@@ -294,6 +317,8 @@ impl Nodes {
             if let Some((cell, sign)) = ctx.buf.cell_mut(at.as_position()).zip(sign) {
                 cell.set_symbol(sign);
             }
+            drawn.push((at.y, index));
         }
+        drawn
     }
 }

@@ -2,6 +2,7 @@
 
 pub(crate) mod chain_copy;
 mod condition;
+mod density;
 pub(crate) mod listening;
 mod networks;
 pub(crate) mod peer_rows;
@@ -20,6 +21,7 @@ use crate::style::glyphs::Glyphs;
 use crate::style::theme::{Theme, Tint};
 use crate::view_id::{Panel, ViewId};
 use chain_copy::ChainCopy;
+use density::Density;
 use listening::Listening;
 use networks::Networks;
 use peer_rows::PeerRow;
@@ -88,6 +90,7 @@ pub(crate) struct UiState {
     pub tints: Tints,
     /// The number of nodes that the run began with. The network and the colors depend on it, so that a node that is added moves nothing.
     pub planned: usize,
+    pub density: Density,
     pub node_room: Room,
     /// For the node with the most peers, so that going from node to node moves no panel.
     pub peer_room: Room,
@@ -141,7 +144,7 @@ impl Summary {
             assessment: Assessment::new(snapshot),
             payments: snapshot.payments.iter().map(|payment| (payment.key(), Arc::clone(payment))).collect(),
             has_fork: snapshot.fork().is_some(),
-            sides: snapshot.sides(),
+            sides: snapshot.nodes_of_parts(),
         }
     }
 }
@@ -180,12 +183,15 @@ impl UiState {
         }
         self.summary = Summary::new(&snapshot);
         // Nobody plans the nodes that a watcher finds. The title changes with the run of a lesson.
-        if self.planned == 0
-            || snapshot.kind == RunKind::Watch
-            || snapshot.stage.is_some() && snapshot.title != self.snapshot.title
-        {
+        let is_next_run = snapshot.stage.is_some() && snapshot.title != self.snapshot.title;
+        if self.planned == 0 || snapshot.kind == RunKind::Watch || is_next_run {
             self.planned = snapshot.nodes.len();
         }
+        // A slide looks the same whichever one came before it.
+        if snapshot.stage.is_some() && snapshot.slide != self.snapshot.slide || is_next_run {
+            self.density = Density::default();
+        }
+        self.density.update(&snapshot);
         let most_peers = snapshot.nodes.iter().map(listed_peers).max().unwrap_or(0);
         self.node_room.update(snapshot.nodes.len(), snapshot.clock.elapsed);
         self.peer_room.update(most_peers, snapshot.clock.elapsed);
@@ -217,6 +223,7 @@ impl UiState {
         self.counted_before = None;
         self.traced = None;
         self.listening = None;
+        self.density = Density::default();
         self.node_room = Room::default();
         self.peer_room = Room::default();
         self.show(Arc::clone(&self.latest));
@@ -365,6 +372,8 @@ pub(crate) enum Hit {
     Tab(ViewId),
     /// Index of a node.
     Node(u32),
+    /// The link from one node to another.
+    Link(u32, u32),
     /// Position of a row in the panel's own list.
     Row(usize),
     /// Position of a column in the panel's table.

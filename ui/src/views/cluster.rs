@@ -16,6 +16,7 @@ use crate::panels::relays::Relays;
 use crate::panels::reports::Reports;
 use crate::panels::sequence::Diagram;
 use crate::panels::topology::Topology;
+use crate::panels::topology::matrix::{self, SharedRows};
 use crate::panels::{bandwidth, cards};
 use crate::state::listening::Listening;
 use crate::state::{RenderContext, UiState};
@@ -47,12 +48,16 @@ const TOPOLOGY_ROWS: u16 = 40;
 /// Columns that the table of nodes needs on a small screen, and the least that the topology needs beside it.
 const TABLE_COLUMNS: u16 = 44;
 const MIN_TOPOLOGY: u16 = 30;
+/// Columns that the table keeps as long as the cells of a matrix can be narrower.
+const WIDE_TABLE: u16 = 72;
 
 pub(crate) struct Cluster {
     nodes: Nodes,
     events: Events,
     relays: Relays,
     topology: Topology,
+    /// While the network is a matrix, the rows that the table of nodes has last drawn.
+    shared_rows: Option<SharedRows>,
     ranking: Ranking,
     diagram: Diagram,
     reports: Reports,
@@ -61,7 +66,7 @@ pub(crate) struct Cluster {
 impl Default for Cluster {
     fn default() -> Self {
         let (nodes, events, topology, ranking, diagram, reports) = Default::default();
-        Self { nodes, events, relays: Relays::short(), topology, ranking, diagram, reports }
+        Self { nodes, events, relays: Relays::short(), topology, shared_rows: None, ranking, diagram, reports }
     }
 }
 
@@ -90,6 +95,43 @@ fn compact_areas(ctx: &RenderContext<'_>, area: Rect) -> Vec<(Panel, Rect)> {
     vec![(TOPOLOGY, topology), (NODES, nodes), (RELAYS, relays), (EVENTS, events), (BANDWIDTH, bandwidth), (CHAIN, chain)]
 }
 
+/// The columns of the matrix of links, if the page has one.
+fn matrix_columns(ctx: &RenderContext<'_>) -> Option<u16> {
+    let page = ctx.buf.area;
+    if ctx.ui.enlarged || Size::of(page) == Size::Tiny || is_of_protocol(ctx.ui) {
+        return None;
+    }
+
+    let wanted = matrix::width(ctx.expected_nodes(), page.width.saturating_sub(WIDE_TABLE));
+    let columns = wanted.min(page.width.saturating_sub(TABLE_COLUMNS + 1));
+    Topology::is_matrix(ctx, columns).then_some(columns)
+}
+
+/// The table of nodes and the matrix on its right. The table comes first, because the matrix needs to know its rows.
+fn table_and_matrix(ctx: &RenderContext<'_>, area: Rect, columns: u16) -> [(Panel, Rect); 2] {
+    let table = area.width.saturating_sub(columns);
+    let (nodes, matrix) = if Size::of(ctx.buf.area) == Size::Full { layout::left(area, table) } else { beside(area, table - 1) };
+    [(NODES, nodes), (TOPOLOGY, matrix)]
+}
+
+/// The nodes and their matrix above the lists and the bandwidth, and the chain below them.
+fn matrix_areas(ctx: &RenderContext<'_>, area: Rect, columns: u16) -> Vec<(Panel, Rect)> {
+    let size = Size::of(ctx.buf.area);
+    let rows = Nodes::height(ctx.expected_nodes(), size) + matrix::LEGEND_ROWS;
+    if size != Size::Full {
+        let Stack { top, relays, events, bandwidth, chain } = Stack::new(ctx, area, rows);
+        let others = [(RELAYS, relays), (EVENTS, events), (BANDWIDTH, bandwidth), (CHAIN, chain)];
+        return table_and_matrix(ctx, top, columns).into_iter().chain(others).collect();
+    }
+
+    let (upper, chain) = layout::bottom(area, cards::height(ctx, area));
+    let (top, lists) = layout::top(upper, rows.min(upper.height.saturating_sub(2 * MIN_LIST)));
+    let (relays, rest) = layout::left(lists, layout::share(area.width, 36));
+    let (events, bandwidth) = layout::left(rest, layout::share(rest.width, 58));
+    let others = [(RELAYS, relays), (EVENTS, events), (BANDWIDTH, bandwidth), (CHAIN, chain)];
+    table_and_matrix(ctx, top, columns).into_iter().chain(others).collect()
+}
+
 /// Whether the cluster has a protocol and no blocks, so that the page is about the protocol.
 fn is_of_protocol(ui: &UiState) -> bool {
     ui.snapshot.is_chainless && ui.snapshot.sequence.is_some()
@@ -116,8 +158,9 @@ fn protocol_areas(ctx: &RenderContext<'_>, area: Rect) -> Vec<(Panel, Rect)> {
 fn watch_areas(ctx: &RenderContext<'_>, area: Rect) -> Vec<(Panel, Rect)> {
     let size = Size::of(ctx.buf.area);
     let min_events = if size == Size::Full { MIN_WATCHED_EVENTS.1 } else { MIN_WATCHED_EVENTS.0 };
-    let table = Nodes::height(ctx.expected_nodes(), size).min(area.height.saturating_sub(min_events));
-    let (nodes, rest) = layout::top(area, table);
+    let matrix = matrix_columns(ctx);
+    let table = Nodes::height(ctx.expected_nodes(), size) + matrix.map_or(0, |_| matrix::LEGEND_ROWS);
+    let (nodes, rest) = layout::top(area, table.min(area.height.saturating_sub(min_events)));
 
     // The other panels appear as far as the events have rows to spare.
     let if_room = |rest: Rect, rows: u16| if rest.height >= min_events + rows { rows } else { 0 };
@@ -128,9 +171,16 @@ fn watch_areas(ctx: &RenderContext<'_>, area: Rect) -> Vec<(Panel, Rect)> {
 
     let side_by_side = |area, columns| if size == Size::Full { layout::left(area, columns) } else { beside(area, columns) };
     let columns = layout::share(area.width, 46);
-    let (topology, events) = if area.width >= 100 { side_by_side(upper, columns) } else { layout::left(upper, 0) };
     let (relays, bandwidth) = side_by_side(lower, if area.width >= 100 { columns } else { layout::share(area.width, 62) });
-    vec![(NODES, nodes), (TOPOLOGY, topology), (EVENTS, events), (RELAYS, relays), (BANDWIDTH, bandwidth), (CHAIN, chain)]
+
+    let (network, events) = match matrix {
+        Some(columns) => (table_and_matrix(ctx, nodes, columns), upper),
+        None => {
+            let (topology, events) = if area.width >= 100 { side_by_side(upper, columns) } else { layout::left(upper, 0) };
+            ([(NODES, nodes), (TOPOLOGY, topology)], events)
+        }
+    };
+    network.into_iter().chain([(EVENTS, events), (RELAYS, relays), (BANDWIDTH, bandwidth), (CHAIN, chain)]).collect()
 }
 
 impl View for Cluster {
@@ -185,7 +235,14 @@ impl View for Cluster {
                 ui.enlarged = !(ui.enlarged && ui.focus == panel);
                 ui.focus = if ui.enlarged { panel } else { NODES };
             }
-            Action::Metric => self.topology.next_metric(),
+            Action::Metric => {
+                // Only a graph has room for labels.
+                if self.shared_rows.take().is_some() {
+                    ui.enlarged = true;
+                    ui.focus = TOPOLOGY;
+                }
+                self.topology.next_metric();
+            }
             Action::Back if ui.link_to.is_some() => ui.link_to = None,
             Action::Back => return Outcome::Back,
             Action::NextLink => ui.next_link(),
@@ -242,6 +299,7 @@ impl View for Cluster {
         match Size::of(ctx.buf.area) {
             Size::Full | Size::Compact if ctx.snapshot.kind == RunKind::Watch => watch_areas(ctx, area),
             _ if is_of_protocol(ctx.ui) => protocol_areas(ctx, area),
+            _ if let Some(columns) = matrix_columns(ctx) => matrix_areas(ctx, area, columns),
             Size::Full => full_areas(ctx, area),
             _ => compact_areas(ctx, area),
         }
@@ -258,13 +316,20 @@ impl View for Cluster {
     }
 
     fn draw_panel(&mut self, ctx: &mut RenderContext<'_>, area: Rect, panel: Panel) {
+        let has_matrix = matrix_columns(ctx).is_some();
+        if !has_matrix {
+            self.shared_rows = None;
+        }
+
         match panel {
-            NODES if Size::of(ctx.buf.area) == Size::Tiny => self.nodes.draw_rows(ctx, area),
+            NODES if Size::of(ctx.buf.area) == Size::Tiny => _ = self.nodes.draw_rows(ctx, area),
+            NODES if has_matrix => self.shared_rows = Some(self.nodes.draw_beside_matrix(ctx, area)),
             NODES => self.nodes.draw(ctx, area),
             EVENTS => self.events.draw(ctx, area),
             RELAYS if is_of_protocol(ctx.ui) => self.diagram.draw(ctx, area),
             CHAIN if is_of_protocol(ctx.ui) => self.reports.draw(ctx, area),
             RELAYS => self.relays.draw(ctx, area),
+            TOPOLOGY if let Some(rows) = &self.shared_rows => matrix::draw(ctx, area, rows),
             TOPOLOGY => self.topology.draw(ctx, area),
             CHAIN => cards::draw(ctx, area),
             _ if ctx.snapshot.ranking.is_some() => self.ranking.draw(ctx, area),

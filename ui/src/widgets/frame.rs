@@ -66,7 +66,6 @@ impl RenderContext<'_> {
         self.mark_hidden(Hidden::around(visible, count));
     }
 
-    /// The mark is in the lower border. Without one, it follows the title.
     pub(crate) fn mark_hidden(&mut self, hidden: Hidden) {
         let [up, down] = self.glyphs.set.choose(["↑", "↓"], ["^", "v"]);
         let counts = [(up, hidden.above), (down, hidden.below)].into_iter().filter(|(_, count)| *count > 0);
@@ -78,14 +77,26 @@ impl RenderContext<'_> {
             0 => (format!(" {} more ", counts.join(" ")), self.theme.label),
             count => (format!(" {} more, {} in trouble ", counts.join(" "), format::exact(count as u64)), self.theme.warn),
         };
+        self.mark(&text, style);
+    }
 
+    /// Says in the last frame how many links its picture leaves out. `kind` is empty, or an adjective with a space after it.
+    pub(crate) fn mark_undrawn_links(&mut self, count: usize, kind: &str) {
+        if count > 0 {
+            let links = format::plural(count as u64, &format!("{kind}link"), &format!("{kind}links"));
+            self.mark(&format!(" {links} not drawn "), self.theme.label);
+        }
+    }
+
+    /// The mark is in the lower border. Without one, it follows the title.
+    fn mark(&mut self, text: &str, style: Style) {
         let DrawnFrame { area, has_bottom, title, note } = self.last_frame;
         if has_bottom {
             let border = layout::inset(layout::inset(layout::bottom(area, 1).1));
-            self.line(border).end_at(width(&text)).put(&text, style);
+            self.line(border).end_at(width(text)).put(text, style);
             return;
         }
-        if !note.is_empty() && usize::from(title.right()) + width(&text) > usize::from(note.x) {
+        if !note.is_empty() && usize::from(title.right()) + width(text) > usize::from(note.x) {
             let line = self.glyphs.border.horizontal_top.repeat(note.width.into());
             let border = self.theme.border;
             self.line(note).put(&line, border);

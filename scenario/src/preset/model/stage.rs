@@ -102,7 +102,7 @@ fn planned_sides(preset: &Preset) -> Vec<Vec<u32>> {
 #[serde(tag = "panel", rename_all = "kebab-case")]
 #[non_exhaustive]
 pub enum StagePanel {
-    /// The nodes and their links. A large network shows the paths that the last block took.
+    /// The nodes and their links, with a box for each group. A large network shows the paths that the last block took.
     Network,
     /// The last blocks as cards, with the payments of named nodes. A fork and a dropped branch stay in sight.
     Chain,

@@ -143,7 +143,10 @@ fn dense_network_shows_the_links_of_the_selected_node() {
     press(&mut app, "jjjjj");
     assert_eq!(app.ui.node, 5);
     let second = page(&mut app);
-    assert!(first.contains("links of n0 (120 in all)") && second.contains("links of n5"), "{first}{second}");
+    assert!(
+        first.contains("links of n0") && first.contains("105 links not drawn") && second.contains("links of n5"),
+        "{first}{second}"
+    );
 
     let lines = |page: &str| page.chars().filter(|cell| ('\u{2801}'..='\u{28ff}').contains(cell)).collect::<String>();
     assert_ne!(lines(&first), lines(&second));

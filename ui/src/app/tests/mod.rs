@@ -87,6 +87,7 @@ mod diagram;
 mod dozen;
 mod keys;
 mod layout;
+mod network;
 mod payments;
 mod peers;
 mod pointer;

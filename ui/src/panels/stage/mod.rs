@@ -17,7 +17,7 @@ mod peers;
 mod punch;
 mod streams;
 mod tamper;
-mod wave;
+pub(super) mod wave;
 
 use super::sequence::conversation;
 use super::topology::Topology;
@@ -43,8 +43,7 @@ pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, stage: &Stage) {
 
 fn draw_panel(ctx: &mut RenderContext<'_>, area: Rect, stage: &Stage, panel: &StagePanel) {
     match panel {
-        StagePanel::Network if Topology::can_show_links(ctx.snapshot) => Topology::default().draw(ctx, area),
-        StagePanel::Network => wave::draw(ctx, area),
+        StagePanel::Network => Topology::default().draw(ctx, area),
         StagePanel::Chain => chain::draw(ctx, area, stage),
         StagePanel::Figures { title, show } => figures::draw(ctx, area, stage, title.as_deref(), show),
         StagePanel::Curve { figure, beside } => curve::draw(ctx, area, stage, *figure, *beside),

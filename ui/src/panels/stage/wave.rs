@@ -86,9 +86,10 @@ impl Rings {
     }
 }
 
-pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect) {
+pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect) {
     let spread = &ctx.ui.spread;
     let inside = frame(ctx, area, "Network", &spread.title(&ctx.snapshot.clock).unwrap_or_default());
+    ctx.mark_undrawn_links(ctx.snapshot.links.len(), "");
     let (drawing, legend) = layout::bottom(inside, 1);
 
     match spread.last_block() {

@@ -1,6 +1,6 @@
 //! Explains the symbols of nodes and the lines of links.
 
-use super::links::{DrawnLink, Kind, is_focused};
+use super::links::{Kind, Lines};
 use crate::canvas::line_writer::width;
 use crate::state::{Condition, RenderContext};
 use ratatui::layout::Rect;
@@ -36,12 +36,12 @@ fn states(ctx: &RenderContext<'_>) -> Vec<Entry> {
     entries
 }
 
-fn draw_entries(ctx: &mut RenderContext<'_>, area: Rect, entries: Vec<Entry>) {
+pub(super) fn draw_entries(ctx: &mut RenderContext<'_>, area: Rect, entries: &[(&str, Style, String)]) {
     let label = ctx.theme.label;
     let mut writer = ctx.line(area);
     for (symbol, style, text) in entries {
         if writer.room() >= width(symbol) + text.len() + 2 {
-            writer.skip(1).put(symbol, style).skip(1).put(&text, label).skip(1);
+            writer.skip(1).put(symbol, *style).skip(1).put(text, label).skip(1);
         }
     }
 }
@@ -50,12 +50,12 @@ fn draw_entries(ctx: &mut RenderContext<'_>, area: Rect, entries: Vec<Entry>) {
 pub(crate) fn draw_states(ctx: &mut RenderContext<'_>, area: Rect) -> bool {
     let states = states(ctx);
     let has_any = !states.is_empty();
-    draw_entries(ctx, area, states);
+    draw_entries(ctx, area, &states);
     has_any
 }
 
 /// Also explains the unusual lines that are drawn, and what moves along them.
-pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, links: &[DrawnLink]) {
+pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, lines: Lines, drawn: &[Kind]) {
     let [normal, slow, cut, busy] = ctx.glyphs.set.choose(["──", "··", "╌╌", "━━"], ["---", "- -", "- -", "==="]);
     let kinds = [
         (Kind::Cut, cut, "cut"),
@@ -66,19 +66,20 @@ pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, links: &[DrawnLink])
         (Kind::Busy, busy, "busy"),
         (Kind::Flooded, busy, "busy, with an adversary"),
     ];
-    let drawn = kinds.into_iter().filter(|(kind, ..)| links.iter().any(|link| link.kind == *kind));
-    // It comes first, because without it the drawing would claim that the other links don't exist.
+
+    // It comes first, because it says what the lines are.
     let mut entries = Vec::new();
-    if is_focused(ctx) {
-        let name = ctx.snapshot.node_name(ctx.ui.node);
-        let all = format::exact(ctx.snapshot.links.len() as u64);
-        entries.push((normal, Kind::Normal.style(ctx), format!("links of {name} ({all} in all)")));
+    match lines {
+        Lines::All => {}
+        Lines::Counted => entries.push((ctx.glyphs.set.choose("─2─", "-2-"), Kind::Normal.style(ctx), "2 links".to_owned())),
+        Lines::Faint => entries.push((slow, Kind::Faint.style(ctx), describe_dense(ctx.snapshot.nodes.len(), drawn.len()))),
+        Lines::OfSelected => {
+            entries.push((normal, Kind::Normal.style(ctx), format!("links of {}", ctx.snapshot.node_name(ctx.ui.node))));
+        }
     }
     entries.extend(states(ctx));
-    entries.extend(drawn.map(|(kind, symbol, text)| (symbol, kind.style(ctx), text.to_owned())));
-    let nodes = ctx.snapshot.nodes.len();
-    if links.len() == nodes * (nodes - 1) / 2 && links.iter().any(|link| link.kind == Kind::Faint) {
-        entries.push((slow, Kind::Faint.style(ctx), "each is linked to all".to_owned()));
+    for (kind, symbol, text) in kinds.into_iter().filter(|(kind, ..)| drawn.contains(kind)) {
+        entries.push((symbol, kind.style(ctx), text.to_owned()));
     }
     if ctx.ui.spread.is_running() {
         entries.push((ctx.glyphs.message, ctx.theme.title, "block".to_owned()));
@@ -86,5 +87,13 @@ pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, links: &[DrawnLink])
             (!ctx.ui.summary.has_fork).then(|| (ctx.glyphs.starting, ctx.theme.label, "does not have it yet".to_owned())),
         );
     }
-    draw_entries(ctx, area, entries);
+    draw_entries(ctx, area, &entries);
+}
+
+/// Nobody can count that many lines.
+fn describe_dense(nodes: usize, links: usize) -> String {
+    if 2 * links == nodes * nodes.saturating_sub(1) {
+        return "each is linked to all".to_owned();
+    }
+    format::plural(links as u64, "link", "links")
 }

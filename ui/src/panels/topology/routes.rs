@@ -6,7 +6,7 @@ use super::places::Place;
 use ratatui::layout::{Position, Rect};
 
 /// How far the middle of an arc may be from the straight line, in rows. The flattest come first.
-const BULGES: [f64; 9] = [0.0, 1.0, -1.0, 2.0, -2.0, 3.0, -3.0, 4.5, -4.5];
+pub(super) const BULGES: [f64; 9] = [0.0, 1.0, -1.0, 2.0, -2.0, 3.0, -3.0, 4.5, -4.5];
 /// A cell is twice as high as it is wide.
 const ASPECT: f64 = 2.0;
 /// Crossing the symbol of a node looks like a link to it, which is worse than crossing its name.
@@ -26,7 +26,7 @@ pub(super) struct Route {
 }
 
 impl Route {
-    fn new(from: (u16, u16), to: (u16, u16), bulge: f64) -> Self {
+    pub(super) fn new(from: (u16, u16), to: (u16, u16), bulge: f64) -> Self {
         let [from, to] = [from, to].map(|(x, y)| (f64::from(x), f64::from(y)));
         let width = (to.0 - from.0) / ASPECT;
         let height = to.1 - from.1;
@@ -53,12 +53,37 @@ impl Route {
         Rect::new(x.round() as u16, y.round() as u16, 1, 1)
     }
 
+    /// The same way in the other direction.
+    pub(super) const fn reversed(self) -> Self {
+        Self { from: self.to, control: self.control, to: self.from }
+    }
+
+    /// The cells on the way, some of them several times. `None` stands for one that is above or left of the screen.
+    pub(super) fn cells(&self) -> impl Iterator<Item = Option<Position>> {
+        self.samples().map(|(x, y)| (x >= -0.5 && y >= -0.5).then(|| Position::new(x.round() as u16, y.round() as u16)))
+    }
+
     /// Enough points to hit every cell on the way.
     fn samples(&self) -> impl Iterator<Item = Point> {
         let distance = |a: Point, b: Point| (a.0 - b.0).abs().max((a.1 - b.1).abs());
         let steps = (2.0 * (distance(self.from, self.control) + distance(self.control, self.to))).ceil().max(1.0) as u32;
         (0..=steps).map(move |step| self.point(f64::from(step) / f64::from(steps)))
     }
+}
+
+/// The place for a label on a route that is nearest to its middle, and has a gap to all that is `taken`.
+pub(super) fn label_place(route: &Route, columns: u16, area: Rect, taken: &[Rect]) -> Option<Rect> {
+    for share in [0.5, 0.38, 0.62, 0.26, 0.74, 0.15, 0.85] {
+        let middle = route.cell(share);
+        let x = middle.x.saturating_sub(columns / 2).min(area.right().saturating_sub(columns)).max(area.x);
+        let place = Rect { x, width: columns, ..middle }.intersection(area);
+
+        let with_gap = Rect { x: place.x.saturating_sub(1), width: place.width + 2, ..place };
+        if place.width == columns && taken.iter().all(|other| !other.intersects(with_gap)) {
+            return Some(place);
+        }
+    }
+    None
 }
 
 /// Knows which node each cell of a drawing belongs to.
@@ -88,15 +113,14 @@ impl<'a> Router<'a> {
     /// The way from one place to another. It is the same in both directions.
     pub(super) fn route(&self, from: usize, to: usize) -> Route {
         if from > to {
-            let back = self.route(to, from);
-            return Route { from: back.to, control: back.control, to: back.from };
+            return self.route(to, from).reversed();
         }
 
         let straight = Route::new(self.places[from].cell, self.places[to].cell, 0.0);
         let mut best = (u32::MAX, straight);
         for bulge in BULGES {
             let route = Route::new(self.places[from].cell, self.places[to].cell, bulge);
-            let cost = route.samples().map(|point| self.cost(point, [from, to])).sum();
+            let cost = route.cells().map(|cell| self.cost(cell, [from, to])).sum();
             if cost < best.0 {
                 best = (cost, route);
             }
@@ -107,11 +131,13 @@ impl<'a> Router<'a> {
         best.1
     }
 
-    fn cost(&self, (x, y): Point, ends: [usize; 2]) -> u32 {
-        let cell = Position::new(x.round() as u16, y.round() as u16);
-        if x < -0.5 || y < -0.5 || !self.area.contains(cell) {
-            return OUTSIDE_COST;
-        }
+    /// Whether the names and symbols of nodes leave any part of a route uncovered.
+    pub(super) fn is_visible(&self, route: &Route) -> bool {
+        route.cells().flatten().any(|cell| self.area.contains(cell) && self.owners[self.index(cell)].is_none())
+    }
+
+    fn cost(&self, cell: Option<Position>, ends: [usize; 2]) -> u32 {
+        let Some(cell) = cell.filter(|cell| self.area.contains(*cell)) else { return OUTSIDE_COST };
         match self.owners[self.index(cell)] {
             Some(owner) if ends.contains(&owner) => 0,
             Some(owner) if self.places[owner].cell == (cell.x, cell.y) => SYMBOL_COST,

@@ -1,0 +1,197 @@
+//! Gives each group a box, and each of its nodes a place in there.
+//!
+//! The boxes stand in up to three columns, in the order in which the layout of the run has the groups from left to right and from top to
+//! bottom. The gaps between them are for the lines.
+
+use crate::canvas::line_writer::width;
+use crate::panels::topology::places::Place;
+use ratatui::layout::{Margin, Rect};
+use rumormill_node::shared_sort::SharedSort;
+use rumormill_scenario::state::model::{Layout, Snapshot};
+use std::f64::consts::TAU;
+
+/// What the nodes without a group are called, such as those that were added.
+const UNGROUPED: &str = "other nodes";
+const MAX_GROUPS: usize = 9;
+/// Columns and rows between two boxes: at least enough for a number on a line, and if possible for `24 links`.
+const MIN_GAP: (u16, u16) = (5, 1);
+const GAP: (u16, u16) = (16, 4);
+/// The frame of a box and its margin.
+const FRAME: (u16, u16) = (4, 2);
+/// The smallest box has room for the number of its links.
+const MIN_BOX: (u16, u16) = (12, 3);
+/// A group with no more nodes has its links drawn, if its box has this many rows inside.
+const SMALL_GROUP: usize = 4;
+const RING_ROWS: u16 = 5;
+const LONGEST_NAME: usize = 12;
+
+pub(in crate::panels::topology) struct Boxes {
+    /// The area that they share.
+    pub(super) area: Rect,
+    pub(super) groups: Vec<Group>,
+    /// Those of the nodes, and then those of the external peers.
+    pub(super) places: Vec<Place>,
+    /// For each of those, a position in `groups`.
+    pub(super) group_of: Vec<usize>,
+}
+
+pub(super) struct Group {
+    pub name: String,
+    /// Positions among the nodes and the external peers.
+    pub members: Vec<usize>,
+    pub frame: Rect,
+    /// Its nodes stand on a ring, so that there is room for the links between them.
+    pub is_ring: bool,
+}
+
+impl Boxes {
+    /// `None` if the boxes have no room for their nodes. The last row of `inside` stays free for a legend.
+    pub(in crate::panels::topology) fn fit(snapshot: &Snapshot, inside: Rect) -> Option<Self> {
+        let area = Rect { height: inside.height.saturating_sub(1), ..inside }.inner(Margin::new(1, inside.height / 20));
+        let mut groups = groups(snapshot);
+        if groups.len() > MAX_GROUPS {
+            return None;
+        }
+
+        let peers = snapshot.external_peers.iter().map(|peer| &peer.name);
+        let names: Vec<&String> = snapshot.nodes.iter().map(|node| &node.name).chain(peers).collect();
+        let mut places = vec![Place { cell: (area.x, area.y), label: Rect::ZERO }; names.len()];
+        let mut group_of = vec![0; names.len()];
+
+        let slots = slots(snapshot, &groups, area)?;
+        for (position, (group, slot)) in groups.iter_mut().zip(slots).enumerate() {
+            // The title of a box names a group of one well enough.
+            let named = group.members.iter().map(|member| names[*member]).filter(|name| **name != group.name);
+            let longest = named.map(|name| width(name).min(LONGEST_NAME)).max().unwrap_or(0);
+
+            let own = group.arrange(slot, longest as u16)?;
+            for (member, place) in group.members.iter().zip(own) {
+                places[*member] = place;
+                group_of[*member] = position;
+            }
+        }
+        Some(Self { area, groups, places, group_of })
+    }
+}
+
+fn groups(snapshot: &Snapshot) -> Vec<Group> {
+    let of_nodes = snapshot.nodes.iter().map(|node| node.group.as_deref().unwrap_or(UNGROUPED));
+    let mut groups: Vec<Group> = Vec::new();
+    for (member, name) in of_nodes.chain(snapshot.external_peers.iter().map(|_| UNGROUPED)).enumerate() {
+        match groups.iter_mut().find(|group| group.name == name) {
+            Some(group) => group.members.push(member),
+            None => groups.push(Group { name: name.to_owned(), members: vec![member], frame: Rect::ZERO, is_ring: false }),
+        }
+    }
+    groups
+}
+
+/// The middle of a group in the layout of the run. Those that the run hasn't planned come last.
+fn center(snapshot: &Snapshot, group: &Group) -> (usize, usize) {
+    let nodes = group.members.iter().filter_map(|member| snapshot.nodes.get(*member));
+    let places: Vec<_> = nodes.filter_map(|node| snapshot.layout.places.get(node.index as usize)).collect();
+    if places.is_empty() {
+        return (Layout::SIZE.into(), Layout::SIZE.into());
+    }
+
+    let columns: usize = places.iter().map(|(column, _)| usize::from(*column)).sum();
+    let rows: usize = places.iter().map(|(_, row)| usize::from(*row)).sum();
+    (columns / places.len(), rows / places.len())
+}
+
+/// The area that each group may fill.
+fn slots(snapshot: &Snapshot, groups: &[Group], area: Rect) -> Option<Vec<Rect>> {
+    let mut order: Vec<(usize, (usize, usize))> = groups.iter().map(|group| center(snapshot, group)).enumerate().collect();
+    order.shared_sort_by_key(|(_, (column, _))| *column);
+
+    let count = groups.len();
+    let columns = if count <= 4 { count.min(2) } else { 3 };
+    let mut slots = vec![Rect::ZERO; count];
+    for (column, (x, width)) in divide(area.x, area.width, columns, (MIN_BOX.0, MIN_GAP.0, GAP.0))?.into_iter().enumerate() {
+        let stacked = &mut order[column * count / columns..(column + 1) * count / columns];
+        stacked.shared_sort_by_key(|(_, (_, row))| *row);
+
+        let rows = divide(area.y, area.height, stacked.len(), (MIN_BOX.1, MIN_GAP.1, GAP.1))?;
+        for ((group, _), (y, height)) in stacked.iter().zip(rows) {
+            slots[*group] = Rect::new(x, y, width, height);
+        }
+    }
+    Some(slots)
+}
+
+/// The start and the length of equal parts with gaps between them. The gaps take about a quarter of the whole.
+fn divide(start: u16, length: u16, parts: usize, (least, least_gap, gap): (u16, u16, u16)) -> Option<Vec<(u16, u16)>> {
+    let parts = u16::try_from(parts).ok()?;
+    let gaps = parts.checked_sub(1)?;
+    let most_gap = length.checked_sub(parts * least)? / gaps.max(1);
+    if gaps > 0 && most_gap < least_gap {
+        return None;
+    }
+
+    let gap = (length / 4 / gaps.max(1)).max(gap.min(length / 4)).max(least_gap).min(most_gap);
+    let part = (length - gaps * gap) / parts;
+    Some((0..parts).map(|position| (start + position * (part + gap), part)).collect())
+}
+
+impl Group {
+    /// Sets its frame within a slot, and returns the places of its members. They have names of this width, if there is room.
+    fn arrange(&mut self, slot: Rect, name: u16) -> Option<Vec<Place>> {
+        let room = slot.inner(Margin::new(FRAME.0 / 2, FRAME.1 / 2));
+        let label = if name > 0 { name + 2 } else { 1 };
+
+        self.is_ring = (2..=SMALL_GROUP).contains(&self.members.len()) && room.height >= RING_ROWS && room.width >= 2 * label + 4;
+        if self.is_ring {
+            self.frame = middle_rows(slot, room.height.min(RING_ROWS + 2) + FRAME.1);
+            return Some(self.on_ring(label));
+        }
+
+        // Each is a label with the gap after it.
+        let mut cells = [(label, 2), (label, 1), (1, 1), (1, 0)].into_iter();
+        cells.find_map(|(label, gap)| self.in_rows(slot, label, gap))
+    }
+
+    fn on_ring(&self, label: u16) -> Vec<Place> {
+        let room = self.frame.inner(Margin::new(FRAME.0 / 2, FRAME.1 / 2));
+        let name = label - 1;
+        let columns = (room.width - 2 * name - 1).min(4 * room.height);
+        let left = room.x + (room.width - columns) / 2;
+
+        let mut places = Vec::new();
+        for position in 0..self.members.len() {
+            let (sine, cosine) = (TAU * position as f64 / self.members.len() as f64).sin_cos();
+            let x = left + (f64::from(columns - 1) * (1.0 - cosine) / 2.0).round() as u16;
+            let y = room.y + (f64::from(room.height - 1) * (1.0 - sine) / 2.0).round() as u16;
+            // Names are on the outside.
+            let start = if cosine > 0.5 { x.saturating_sub(name) } else { x };
+            places.push(Place { cell: (x, y), label: Rect::new(start, y, label, 1) });
+        }
+        places
+    }
+
+    fn in_rows(&mut self, slot: Rect, label: u16, gap: u16) -> Option<Vec<Place>> {
+        let room = slot.inner(Margin::new(FRAME.0 / 2, FRAME.1 / 2));
+        let count = u16::try_from(self.members.len()).ok()?;
+        let rows = count.div_ceil(Some((room.width + gap) / (label + gap)).filter(|most| *most > 0)?);
+        if rows > room.height {
+            return None;
+        }
+
+        // A large box has an empty row around each row of nodes.
+        let spacing = u16::from(2 * rows < room.height);
+        self.frame = middle_rows(slot, rows * (1 + spacing) + spacing + FRAME.1);
+
+        let per_row = count.div_ceil(rows);
+        let left = room.x + (room.width + gap - per_row * (label + gap)) / 2;
+        let mut places = Vec::new();
+        for position in 0..count {
+            let x = left + position % per_row * (label + gap);
+            let y = self.frame.y + 1 + spacing + position / per_row * (1 + spacing);
+            places.push(Place { cell: (x, y), label: Rect::new(x, y, label, 1) });
+        }
+        Some(places)
+    }
+}
+
+fn middle_rows(area: Rect, rows: u16) -> Rect {
+    Rect { y: area.y + (area.height - rows) / 2, height: rows, ..area }
+}

@@ -1,0 +1,239 @@
+//! A network of groups as boxes. One line stands for all links between two groups, and says how many they are.
+
+mod boxes;
+
+pub(super) use boxes::Boxes;
+
+use super::links::{self, Kind, Kinds, Lines};
+use super::routes::{self, BULGES, Route};
+use super::{legend, points};
+use crate::canvas::layout;
+use crate::canvas::line_writer::width;
+use crate::panels::values::Colors;
+use crate::state::RenderContext;
+use boxes::Group;
+use ratatui::layout::{Position, Rect};
+use ratatui::widgets::{Block, Widget as _};
+use rumormill_node::shared_sort::SharedSort;
+use rumormill_node::small_map::SmallMap;
+use rumormill_scenario::values::format;
+
+/// With more lines, each has only its number.
+const MAX_WORDY_LINES: usize = 6;
+
+/// The links between two groups, or within one.
+#[derive(Default)]
+struct Bundle {
+    /// The positions of the ends of each link, and its kind.
+    links: Vec<((usize, usize), Kind)>,
+}
+
+impl Bundle {
+    fn count(&self, kind: Kind) -> usize {
+        self.links.iter().filter(|(_, own)| *own == kind).count()
+    }
+
+    /// That of its most notable link. It counts as cut or slow only if all of them are.
+    fn kind(&self) -> Kind {
+        let kinds = self.links.iter().map(|(_, kind)| *kind);
+        kinds.filter(|kind| *kind != Kind::Cut).max().unwrap_or(Kind::Cut)
+    }
+
+    /// What its label can say, the longest first.
+    fn labels(&self) -> Vec<String> {
+        let all = self.links.len();
+        let links = format::plural(all as u64, "link", "links");
+        let mut labels = match (self.count(Kind::Cut), self.count(Kind::Punched)) {
+            (0, 0) => Vec::new(),
+            (cut, _) if cut == all => vec![format!("{links} cut"), format!("{all} cut")],
+            (0, punched) if punched == all => vec![format!("{links} punched"), format!("{all} punched")],
+            (0, punched) => vec![format!("{links}, {punched} punched")],
+            (cut, _) => vec![format!("{links}, {cut} cut")],
+        };
+        labels.extend([links, all.to_string()]);
+        labels
+    }
+}
+
+/// The line of a bundle, from the group that comes first.
+struct Line {
+    groups: (usize, usize),
+    route: Route,
+    kind: Kind,
+    label: (Rect, String),
+}
+
+pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, boxes: &Boxes, colors: Option<&Colors<'_>>) {
+    let inside = ctx.frame(area, "Network", &super::note(ctx, colors));
+    let bundles = bundles(ctx, boxes);
+    let (lines, left_out) = lines(boxes, &bundles);
+
+    let mut routes: Vec<(Route, Kind)> = lines.iter().map(|line| (line.route, line.kind)).collect();
+    routes.extend(routes_within(boxes, &bundles));
+    links::draw(ctx, boxes.area, &routes);
+
+    for (position, group) in boxes.groups.iter().enumerate() {
+        draw_box(ctx, group, bundles.get(&(position, position)));
+    }
+    draw_blocks(ctx, boxes, &lines);
+    for Line { label: (place, text), .. } in &lines {
+        let style = ctx.theme.title;
+        ctx.line(*place).put(text, style);
+    }
+    points::draw(ctx, boxes.area, &boxes.places, colors);
+
+    let legend = layout::bottom(inside, 1).1;
+    let kinds: Vec<Kind> = routes.iter().map(|(_, kind)| *kind).collect();
+    let has_bare_numbers = lines.iter().any(|line| line.label.1.parse::<usize>().is_ok());
+    match colors {
+        Some(colors) => colors.draw_legend(ctx, legend),
+        None => legend::draw(ctx, legend, if has_bare_numbers { Lines::Counted } else { Lines::All }, &kinds),
+    }
+    ctx.mark_undrawn_links(left_out, "");
+}
+
+/// By the positions of two groups, the lower one first.
+fn bundles(ctx: &RenderContext<'_>, boxes: &Boxes) -> SmallMap<(usize, usize), Bundle> {
+    let kinds = Kinds::new(ctx);
+    let mut bundles: SmallMap<(usize, usize), Bundle> = SmallMap::new();
+    for (link, ends) in links::existing(ctx) {
+        let [one, other] = [ends.0, ends.1].map(|end| boxes.group_of[end]);
+        bundles.get_or_default((one.min(other), one.max(other))).links.push((ends, kinds.of(link)));
+    }
+    bundles
+}
+
+/// Also returns the number of links for which there is no free way, or no place for a label.
+fn lines(boxes: &Boxes, bundles: &SmallMap<(usize, usize), Bundle>) -> (Vec<Line>, usize) {
+    let mut between: Vec<_> = bundles.iter().filter(|((one, other), _)| one != other).collect();
+    // A short line has the fewest places for its label.
+    between.shared_sort_by_key(|((one, other), _)| distance(boxes.groups[*one].frame, boxes.groups[*other].frame));
+
+    let is_terse = between.len() > MAX_WORDY_LINES;
+    let mut taken: Vec<Rect> = boxes.groups.iter().map(|group| group.frame).collect();
+    let mut lines = Vec::new();
+    let mut left_out = 0;
+    for (groups, bundle) in between {
+        let line = route(boxes, *groups).and_then(|route| {
+            let label = label(&route, bundle, is_terse, boxes.area, &taken)?;
+            Some(Line { groups: *groups, route, kind: bundle.kind(), label })
+        });
+
+        match line {
+            Some(line) => {
+                taken.push(line.label.0);
+                lines.push(line);
+            }
+            None => left_out += bundle.links.len(),
+        }
+    }
+    (lines, left_out)
+}
+
+/// The longest text for which a route has room.
+fn label(route: &Route, bundle: &Bundle, is_terse: bool, area: Rect, taken: &[Rect]) -> Option<(Rect, String)> {
+    let mut texts = bundle.labels();
+    if is_terse {
+        texts.drain(..texts.len() - 1);
+    }
+    for text in texts {
+        // Words need a gap to the line.
+        let text = if text.contains(' ') { format!(" {text} ") } else { text };
+        if let Some(place) = routes::label_place(route, width(&text) as u16, area, taken) {
+            return Some((place, text));
+        }
+    }
+    None
+}
+
+fn middle(area: Rect) -> (u16, u16) {
+    (area.x + area.width / 2, area.y + area.height / 2)
+}
+
+/// In columns.
+fn distance(one: Rect, other: Rect) -> u16 {
+    let [one, other] = [one, other].map(middle);
+    one.0.abs_diff(other.0) + 2 * one.1.abs_diff(other.1)
+}
+
+/// The cell of a frame that is nearest to a point outside of it.
+fn nearest(frame: Rect, (x, y): (u16, u16)) -> (u16, u16) {
+    (x.clamp(frame.x, frame.right() - 1), y.clamp(frame.y, frame.bottom() - 1))
+}
+
+/// The flattest way between two boxes that touches no other. It may have to pass through the middle of the picture.
+fn route(boxes: &Boxes, (one, other): (usize, usize)) -> Option<Route> {
+    let ends = [one, other].map(|group| boxes.groups[group].frame);
+    // Where two boxes share rows or columns, this is among those, which makes the line straight.
+    let [first, second] = ends;
+    let halfway = (
+        first.left().max(second.left()).midpoint(first.right().min(second.right())),
+        first.top().max(second.top()).midpoint(first.bottom().min(second.bottom()) - 1),
+    );
+
+    let others: Vec<Rect> = boxes.groups.iter().map(|group| group.frame).filter(|frame| !ends.contains(frame)).collect();
+    let is_free = |cell: Position| boxes.area.contains(cell) && !others.iter().any(|frame| frame.contains(cell));
+    for via in [halfway, (halfway.0, middle(boxes.area).1), middle(boxes.area)] {
+        for bulge in BULGES {
+            let route = Route::new(nearest(ends[0], via), nearest(ends[1], via), bulge);
+            if route.cells().all(|cell| cell.is_some_and(is_free)) {
+                return Some(route);
+            }
+        }
+    }
+    None
+}
+
+/// The links of the groups that have room for lines of their own.
+fn routes_within(boxes: &Boxes, bundles: &SmallMap<(usize, usize), Bundle>) -> Vec<(Route, Kind)> {
+    let mut routes = Vec::new();
+    for (_, bundle) in bundles.iter().filter(|((one, other), _)| one == other && boxes.groups[*one].is_ring) {
+        for ((from, to), kind) in &bundle.links {
+            routes.push((Route::new(boxes.places[*from].cell, boxes.places[*to].cell, 0.0), *kind));
+        }
+    }
+    routes
+}
+
+/// Its lower border says how many links its nodes have among themselves, unless they have lines.
+fn draw_box(ctx: &mut RenderContext<'_>, group: &Group, within: Option<&Bundle>) {
+    let first = group.members.first().and_then(|member| ctx.snapshot.nodes.get(*member));
+    let style = first.map_or(ctx.theme.text, |node| ctx.name_style(&node.name));
+    Block::bordered().border_set(ctx.glyphs.border).border_style(style).render(group.frame.intersection(ctx.buf.area), ctx.buf);
+
+    let borders = layout::inset(group.frame);
+    let gap = if width(&group.name) + 2 <= borders.width.into() { " " } else { "" };
+    ctx.line(borders).put(&format!("{gap}{}{gap}", group.name), style.bold());
+
+    let texts = match within {
+        None if group.members.len() > 1 => vec!["no links between them".to_owned(), "no links".to_owned()],
+        Some(bundle) if !group.is_ring => {
+            let labels = bundle.labels();
+            std::iter::once(format!("{} inside", labels[0])).chain(labels).collect()
+        }
+        _ => return,
+    };
+    if let Some(text) = texts.iter().find(|text| width(text) + 2 <= borders.width.into()) {
+        let style = ctx.theme.label;
+        ctx.line(layout::bottom(borders, 1).1).end_at(width(text) + 2).put(&format!(" {text} "), style);
+    }
+}
+
+/// A copy that goes to another group travels along their line.
+fn draw_blocks(ctx: &mut RenderContext<'_>, boxes: &Boxes, lines: &[Line]) {
+    let snapshot = ctx.snapshot;
+    for (from, to, share) in ctx.ui.spread.in_transit() {
+        let Some((from, to)) = snapshot.position(from).zip(snapshot.position(to)) else { continue };
+        let [sender, receiver] = [from, to].map(|node| boxes.group_of[node]);
+
+        let route = match lines.iter().find(|line| line.groups == (sender.min(receiver), sender.max(receiver))) {
+            Some(line) if sender < receiver => line.route,
+            Some(line) => line.route.reversed(),
+            None if sender == receiver && boxes.groups[sender].is_ring => {
+                Route::new(boxes.places[from].cell, boxes.places[to].cell, 0.0)
+            }
+            None => continue,
+        };
+        links::draw_block(ctx, &route, share);
+    }
+}

@@ -1,0 +1,105 @@
+//! Decides which picture of the network fits. The first that applies is taken:
+//!
+//! | The network | Picture |
+//! |---|---|
+//! | has groups, and no split runs through one of them | Boxes, with one line for all links between two of them |
+//! | is dense, and its table of nodes is beside it | A matrix |
+//! | has too many nodes for lines | On a stage the paths of a block, and otherwise a cell for each node |
+//! | any other | A graph, with all links if it is sparse |
+//!
+//! Each picture says how many links it leaves out.
+
+use super::groups::Boxes;
+use super::links::Lines;
+use super::matrix;
+use crate::state::RenderContext;
+use ratatui::layout::Rect;
+use rumormill_scenario::state::model::{Layout, Snapshot};
+
+/// Nodes that a large panel can have on one ring.
+const MAX_RING: usize = 80;
+/// Nodes and external peers that can be added without moving the others.
+const ADDED_NODES: usize = 12;
+/// A stage has no table for a matrix, so it draws all links of a dense network. More than these would hide its nodes.
+const BRIGHT_LINKS: usize = 40;
+/// The smallest area in which links can be followed.
+const MIN_DRAWING: (u16, u16) = (12, 4);
+
+pub(super) enum Picture {
+    Groups(Boxes),
+    Matrix,
+    Paths,
+    Cells,
+    Graph(Lines),
+}
+
+/// Where the picture goes, and what it has to show.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Setting {
+    BesideTable,
+    Alone,
+    /// Each link is to have a label, so none can stand for others.
+    WithLabels,
+}
+
+impl Picture {
+    /// `inside` is the area within the frame.
+    pub(super) fn choose(ctx: &RenderContext<'_>, inside: Rect, setting: Setting) -> Self {
+        let is_dense = ctx.ui.density.is_dense();
+        let is_on_stage = ctx.ui.stage().is_some();
+
+        if setting != Setting::WithLabels && has_whole_groups(ctx) {
+            if let Some(boxes) = Boxes::fit(ctx.snapshot, inside) {
+                return Self::Groups(boxes);
+            }
+        } else if setting == Setting::BesideTable && is_dense && matrix::fits(ctx.snapshot.nodes.len(), inside.width) {
+            return Self::Matrix;
+        }
+
+        match (has_room_for_lines(ctx, inside), is_on_stage) {
+            (false, true) if ctx.snapshot.nodes.len() > Layout::MAX_NODES => Self::Paths,
+            (false, _) => Self::Cells,
+            (true, _) if !is_dense => Self::Graph(Lines::All),
+            (true, true) if ctx.snapshot.links.len() <= BRIGHT_LINKS => Self::Graph(Lines::All),
+            (true, true) => Self::Graph(Lines::Faint),
+            (true, false) => Self::Graph(Lines::OfSelected),
+        }
+    }
+}
+
+fn has_whole_groups(ctx: &RenderContext<'_>) -> bool {
+    let snapshot = ctx.snapshot;
+    let mut seen: Vec<&str> = Vec::new();
+    for side in &ctx.ui.summary.sides {
+        let groups: Vec<&str> = side.iter().filter_map(|node| snapshot.node(*node)?.group.as_deref()).collect();
+        if groups.iter().any(|group| seen.contains(group)) {
+            return false;
+        }
+        seen.extend(groups);
+    }
+    snapshot.layout.is_grouped
+}
+
+fn has_room_for_lines(ctx: &RenderContext<'_>, inside: Rect) -> bool {
+    let snapshot = ctx.snapshot;
+    let points = points(ctx);
+    if inside.width < MIN_DRAWING.0 || inside.height < MIN_DRAWING.1 {
+        return false;
+    }
+    if points > Layout::MAX_NODES && (ctx.ui.density.is_dense() || has_groups(snapshot) || snapshot.nodes.len() > MAX_RING) {
+        return false;
+    }
+
+    // Each side of an ellipse has room for one name in a row. A stage is about the shape, and does without names.
+    !snapshot.layout.is_empty() || ctx.ui.stage().is_some() || points <= usize::from(inside.height - 1) * 2
+}
+
+fn has_groups(snapshot: &Snapshot) -> bool {
+    snapshot.nodes.iter().any(|node| node.group.is_some())
+}
+
+/// The number of places that a graph needs. Nodes that are added find room between the others, unless they become many.
+pub(super) fn points(ctx: &RenderContext<'_>) -> usize {
+    let all = ctx.snapshot.nodes.len() + ctx.snapshot.external_peers.len();
+    if all > ctx.ui.planned + ADDED_NODES || ctx.snapshot.ranking.is_some() { all } else { ctx.ui.planned }
+}

@@ -1,0 +1,59 @@
+//! Whether a network has too many links to tell them apart as lines.
+//!
+//! The answer changes the picture, so it must not change with each link that comes or goes. A network is dense as soon as it has too
+//! many. It is sparse again only after it has had far fewer for a while.
+
+use rumormill_scenario::state::model::{LinkEnd, Snapshot};
+use std::time::Duration;
+
+/// This many lines can be followed in any network.
+const FEW_LINKS: usize = 20;
+/// Beyond those, a sparse network has about this many links for each node, as one has in which each node has four peers.
+const LINKS_PER_NODE: usize = 2;
+const SPARE_LINKS: usize = 2;
+const SPARSE_AFTER: Duration = Duration::from_secs(30);
+
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct Density {
+    /// When a dense network last had enough links to stay so.
+    dense_at: Option<Duration>,
+}
+
+impl Density {
+    pub(crate) fn update(&mut self, snapshot: &Snapshot) {
+        // All members of a class report to its dashboard, n0. Those links aren't drawn.
+        let has_reports = snapshot.ranking.is_some();
+        let between_nodes = snapshot.links.iter().filter(|link| matches!(link.to, LinkEnd::Node(_)));
+        let links = between_nodes.filter(|link| !has_reports || link.from != 0).count();
+        self.count(snapshot.nodes.len(), links, snapshot.clock.elapsed);
+    }
+
+    fn count(&mut self, nodes: usize, links: usize, now: Duration) {
+        let most = FEW_LINKS.max(LINKS_PER_NODE * nodes + SPARE_LINKS);
+        match self.dense_at {
+            None if links <= most => {}
+            // A replay can also jump backwards.
+            Some(at) if links <= most * 2 / 3 => self.dense_at = (now.abs_diff(at) < SPARSE_AFTER).then_some(at),
+            _ => self.dense_at = Some(now),
+        }
+    }
+
+    pub(crate) const fn is_dense(self) -> bool {
+        self.dense_at.is_some()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn twelve_nodes_stay_dense_until_they_have_had_far_fewer_links_for_a_while() {
+        let mut density = Density::default();
+        let changes = [(26, 0, false), (27, 1, true), (18, 100, true), (17, 129, true), (17, 130, false), (26, 131, false)];
+        for (links, second, expected) in changes {
+            density.count(12, links, Duration::from_secs(second));
+            assert_eq!(density.is_dense(), expected, "{links} links after {second} s");
+        }
+    }
+}
