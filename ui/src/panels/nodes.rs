@@ -129,8 +129,8 @@ fn cells<'a>(nodes: &'a [Node]) -> impl Fn(&RenderContext<'_>, Row<'a>) -> [Cell
         [
             name.marked(ctx.node_symbol(node), &node.name, color.bold()),
             state.cell(word, state_style),
-            Column::number(0, "up", 8 * watched).cell(running(uptime), numbers),
-            Column::number(0, "restarts", 10 * watched).cell(
+            Column::number(3, "up", 8 * watched).cell(running(uptime), numbers),
+            Column::number(3, "restarts", 10 * watched).cell(
                 node.record.as_ref().map(|_| format!("{restarts}{more}")).unwrap_or_default(),
                 if restarts > 0 { theme.warn } else { theme.label },
             ),

@@ -49,7 +49,7 @@ const TOPOLOGY_ROWS: u16 = 40;
 const TABLE_COLUMNS: u16 = 44;
 const MIN_TOPOLOGY: u16 = 30;
 /// Columns that the table keeps as long as the cells of a matrix can be narrower.
-const WIDE_TABLE: u16 = 72;
+const WIDE_TABLE: u16 = 84;
 
 pub(crate) struct Cluster {
     nodes: Nodes,
