@@ -39,6 +39,7 @@ pub(crate) fn partitions(snapshot: &Snapshot) -> Vec<Vec<&Node>> {
         if let (Some(from), Some(to)) = (snapshot.position(link.from), snapshot.position(to))
             && snapshot.nodes[from].is_running()
             && snapshot.nodes[to].is_running()
+            && !snapshot.has_ban_between(link.from, snapshot.nodes[to].index)
         {
             let (a, b) = (find(&mut parents, from), find(&mut parents, to));
             parents[a.max(b)] = a.min(b);

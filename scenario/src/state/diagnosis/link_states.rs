@@ -63,7 +63,7 @@ impl LinkStates {
         let running: Vec<&Node> = snapshot.nodes.iter().filter(|node| node.is_running()).collect();
         for node in &running {
             for other in running.iter().filter(|other| other.index != node.index) {
-                if let Some(state) = of_missing(node, other) {
+                if let Some(state) = of_missing(snapshot, node, other) {
                     states.add_missing(ends(node.index, other.index), state);
                 }
             }
@@ -97,6 +97,9 @@ fn of_listed(snapshot: &Snapshot, assessment: &Assessment, link: &Link, [one, ot
     if link.cut {
         return LinkState::Cut;
     }
+    if snapshot.has_ban_between(one.index, other.index) {
+        return LinkState::Banned;
+    }
 
     // The end that still runs hasn't noticed yet, or the watcher has lost sight of the other one.
     let has_absent_end = !one.is_running() || !other.is_running();
@@ -116,8 +119,8 @@ fn finds_silent(snapshot: &Snapshot, node: &Node, other: &Node) -> bool {
 }
 
 /// Why a node has no connection to another, if it knows a reason.
-fn of_missing(node: &Node, other: &Node) -> Option<LinkState> {
-    if node.bans.iter().any(|ban| ban.id == other.id) {
+fn of_missing(snapshot: &Snapshot, node: &Node, other: &Node) -> Option<LinkState> {
+    if snapshot.has_ban_between(node.index, other.index) {
         return Some(LinkState::Banned);
     }
     // A link that broke because the other node went down was no fault of the link.

@@ -136,6 +136,12 @@ impl Snapshot {
         ends.collect()
     }
 
+    /// Whether one of two nodes has banned the other. They may still have a connection, for the moment that it takes to refuse it.
+    pub(crate) fn has_ban_between(&self, one: u32, other: u32) -> bool {
+        let Some((one, other)) = self.node(one).zip(self.node(other)) else { return false };
+        one.bans.iter().any(|ban| ban.id == other.id) || other.bans.iter().any(|ban| ban.id == one.id)
+    }
+
     /// Whether a fault cuts a link of a node.
     pub fn has_cut_link(&self, node: u32) -> bool {
         self.links.iter().any(|link| link.cut && (link.from == node || link.to == LinkEnd::Node(node)))

@@ -192,6 +192,17 @@ fn matrix_shows_the_state_of_each_link_without_colors() {
 }
 
 #[test]
+fn banned_node_that_dials_again_does_not_end_the_split() {
+    let mut snapshot = troubled_dozen();
+    let before = screen(&mut showing(snapshot.clone()), (130, 40));
+    snapshot.links.push(link(8, 11));
+    snapshot.links.sort_by_key(|link| (link.from, link.to));
+
+    assert!(before.contains("split into 2 parts"), "{before}");
+    assert_eq!(screen(&mut showing(snapshot), (130, 40)), before);
+}
+
+#[test]
 fn matrix_follows_the_rows_of_the_table() {
     let mut app = showing(troubled_dozen());
     press(&mut app, "/n1\n");

@@ -1,6 +1,7 @@
 //! Claims about the life of nodes, their chains, and whether they agree.
 
 use super::super::truth::{Fact, last_common_height};
+use super::links::has_banned;
 use super::{Claim, Examination, SAMPLE, Subject};
 use rumormill_node::chain::Ledger;
 use rumormill_node::proto::Time;
@@ -87,12 +88,13 @@ pub(super) fn fork(exam: &mut Examination<'_>) {
     }
 }
 
-/// "split into 2 parts". A link is there as long as one end has it, and a node without any is alone rather than a part.
+/// "split into 2 parts". A link is there as long as one end has it and neither has banned the other, and a node without any is alone rather than a part.
 pub(super) fn split(exam: &mut Examination<'_>) {
     let truth = exam.truth;
     let is_cut = |from: u32, to: u32| truth.simulation.link(from as usize, to as usize).cut;
     let has_wire = |from: u32, to: u32| truth.tape(from).run.wires.values().any(|wire| truth.index(&wire.peer) == to);
-    let is_linked = |a: u32, b: u32| (has_wire(a, b) || has_wire(b, a)) && !is_cut(a, b) && !is_cut(b, a);
+    let is_blocked = |from: u32, to: u32| is_cut(from, to) || has_banned(exam.view, from, to);
+    let is_linked = |a: u32, b: u32| (has_wire(a, b) || has_wire(b, a)) && !is_blocked(a, b) && !is_blocked(b, a);
 
     let mut parts: Vec<Vec<u32>> = Vec::new();
     for (node, _) in truth.running() {

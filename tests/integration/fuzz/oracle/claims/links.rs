@@ -2,6 +2,7 @@
 
 use super::super::situations::Situation;
 use super::super::truth::{Fact, Truth};
+use super::super::views::View;
 use super::{Claim, Examination, SAMPLE};
 use rumormill_scenario::state::diagnosis::{LinkState, LinkStates, LinkTrouble};
 use rumormill_scenario::state::model::{Link, LinkEnd, Node, ProblemKind, Severity};
@@ -123,6 +124,12 @@ fn bans(exam: &mut Examination<'_>) {
     }
 }
 
+/// [`Claim::Bans`] checks the bans that a node shows.
+pub(super) fn has_banned(view: &View, node: u32, other: u32) -> bool {
+    let nodes = view.snapshot.node(node).zip(view.snapshot.node(other));
+    nodes.is_some_and(|(node, other)| node.bans.iter().any(|ban| ban.id == other.id))
+}
+
 /// The cell of the matrix for each two running nodes.
 fn cells(exam: &mut Examination<'_>) {
     let truth = exam.truth;
@@ -142,7 +149,8 @@ fn cells(exam: &mut Examination<'_>) {
             let is_true = match state {
                 Some(LinkState::Cut) => is_cut,
                 Some(LinkState::Lost) => !is_connected && was_lost,
-                Some(LinkState::Banned) | None => !is_connected,
+                Some(LinkState::Banned) => directions.iter().any(|(from, to)| has_banned(exam.view, *from, *to)),
+                None => !is_connected,
                 Some(_) => has_wire,
             };
             exam.expect(Claim::LinkCell, is_true, || format!("the link n{one}-n{other} is shown as {state:?}"));
