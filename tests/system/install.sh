@@ -4,10 +4,13 @@
 # shellcheck source=common.sh
 source "$(dirname "${BASH_SOURCE[0]}")/common.sh"
 
-# Cargo keeps a copy of each repository, under its name.
+# Cargo keeps a copy of each repository, under its name. It also takes sources from git for immutable, so the next run would reuse this
+# build, whatever has changed by then.
 name=rumormill-test-$$
+touch "$work/began"
 remove_copies() {
     rm -rf "${CARGO_HOME:-$HOME/.cargo}"/git/{db,checkouts}/"$name"-*
+    find "$root/target/debug/.fingerprint" -maxdepth 1 -name 'rumormill*' -newer "$work/began" -exec rm -rf {} + || true
     cleanup
 }
 trap remove_copies EXIT
