@@ -107,7 +107,7 @@ fn remove(path: &Path, made: &[PathBuf]) {
     }
 }
 
-/// Refuses to resume a cluster with another preset than its own.
+/// Refuses to resume a cluster with a different preset.
 fn check_same_cluster(path: &Path, stored: &Preset, given: &Preset) -> Result<(), CliError> {
     let network_hash = |preset: &Preset| preset.topology.file().map(|file| file.hash());
     if portable_text(&without_notes(stored)) == portable_text(&without_notes(given))
@@ -142,7 +142,7 @@ fn without_notes(preset: &Preset) -> Preset {
     }
 }
 
-/// Refuses a data directory for a single node if a cluster keeps its own files there. One that has a node already stays usable.
+/// Refuses a data directory for a single node if a cluster keeps its own files there, unless it already holds a node.
 pub(crate) fn check_room_for_node(path: &Path) -> Result<(), CliError> {
     let Some(cluster) = ClusterPath::of(path) else { return Ok(()) };
     if !cluster.is_reserved() || path.join(KEY_FILE).exists() {
