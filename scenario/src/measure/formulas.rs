@@ -16,7 +16,7 @@ pub(crate) struct Scope<'a> {
     /// That of the members, or else of the honest nodes.
     pub(super) reorg_depth: u64,
     /// The node that a story has selected, or the one at which an expectation looks.
-    pub(super) selected: u32,
+    pub selected: u32,
     pub(super) story: Option<StoryFacts<'a>>,
 }
 

@@ -246,6 +246,13 @@ impl NameTable {
     pub(crate) fn of(&self, node: u32) -> String {
         self.0.get(&node).cloned().unwrap_or_else(|| format!("n{node}"))
     }
+
+    /// The node that sentences call so.
+    pub(crate) fn node(&self, name: &str) -> Option<u32> {
+        let named = self.0.iter().find(|(_, own)| *own == name).map(|(node, _)| *node);
+        let node = named.or_else(|| name.strip_prefix('n')?.parse().ok())?;
+        (self.of(node) == name).then_some(node)
+    }
 }
 
 impl FromIterator<(u32, String)> for NameTable {

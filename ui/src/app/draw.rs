@@ -12,6 +12,7 @@ use crate::keys::InputMode;
 use crate::panels::problems::Problems;
 use crate::panels::stage::head::Pacing;
 use crate::panels::{footer, header, popup, position, stage, story};
+use crate::state::spotlight::Spotlight;
 use crate::state::{DrawnFrame, RenderContext};
 use crate::style::glossary;
 use ratatui::buffer::Buffer;
@@ -28,10 +29,11 @@ impl App {
         self.pages.keep_focus_visible(&mut self.ui);
 
         let is_tiny = Size::of(area) == Size::Tiny;
+        let stage = if is_tiny { None } else { self.ui.stage() };
         let mut screen = Screen {
             is_tiny,
             draws_notes: self.draws_notes,
-            stage: if is_tiny { None } else { self.ui.stage() },
+            stage,
             mode: self.input_mode(),
             pacing: self.playback.pacing(&self.ui.snapshot),
             pages: &mut self.pages,
@@ -52,6 +54,7 @@ impl App {
             page_rows: screen.pages.rows,
             selection: None,
             last_frame: DrawnFrame::default(),
+            spotlight: spotlight(stage, screen.pacing),
             buf,
         };
         if ctx.snapshot.nodes.is_empty() {
@@ -63,6 +66,14 @@ impl App {
         self.announced.selection = ctx.selection;
         self.announced.page = areas.page;
         self.announced.messages = areas.messages;
+    }
+}
+
+/// A note's values are those of its moment, so the picture has them only while it stands still.
+fn spotlight(stage: Option<&Stage>, pacing: Pacing) -> Spotlight<'_> {
+    match stage {
+        Some(stage) if pacing.is_waiting => Spotlight::new(&stage.mentions),
+        _ => Spotlight::default(),
     }
 }
 
@@ -188,11 +199,16 @@ impl Screen<'_> {
     }
 
     fn draw_messages(&mut self, ctx: &mut RenderContext<'_>, line: Rect) {
+        let notice = self.notices.line(ctx.snapshot);
+        if notice.is_none() && self.pages.help.is_none() && !ctx.spotlight.missing().is_empty() {
+            return stage::leftovers::draw(ctx, line);
+        }
+
         let explanation = self.explanation(ctx);
         // The problems of a demo are its subject, and its note explains them.
         let shows_problem = self.problems.is_none() && self.stage.is_none();
         let view = shows_problem.then_some(self.pages.current());
-        footer::messages(ctx, line, self.notices.line(ctx.snapshot), explanation.as_deref(), view);
+        footer::messages(ctx, line, notice, explanation.as_deref(), view);
     }
 
     /// What the word in a newly selected row means.

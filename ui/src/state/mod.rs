@@ -7,6 +7,7 @@ pub(crate) mod listening;
 mod networks;
 pub(crate) mod peer_rows;
 mod room;
+pub(crate) mod spotlight;
 pub(crate) mod spread;
 pub(crate) mod time_zone;
 mod tints;
@@ -36,6 +37,7 @@ use rumormill_scenario::state::model::{
     MessageCount, Node, Payment, Relay, RelayKind, Reorg, RunKind, Sequence, SequenceRow, Severity, Snapshot, Totals,
 };
 use rumormill_scenario::values::format;
+use spotlight::Spotlight;
 use spread::Spread;
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -416,6 +418,7 @@ pub(crate) struct RenderContext<'a> {
     pub selection: Option<Rect>,
     /// The frame of the panel that is being drawn.
     pub last_frame: DrawnFrame,
+    pub spotlight: Spotlight<'a>,
     pub buf: &'a mut Buffer,
 }
 

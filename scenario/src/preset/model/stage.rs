@@ -1,13 +1,14 @@
 //! The stage of a preset: the few large panels that the dashboard opens with, and the figures that they can show.
 
 use super::variable::fill;
-use super::{Comparison, CopiedBlock, Fault, HolePunch, Preset};
+use super::{Comparison, CopiedBlock, Fault, HolePunch, Mention, Preset};
 use crate::catalogue::{Measure, Unit};
 use crate::values::units::node;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::time::Duration;
+use strum::VariantArray;
 
 /// A note within this time of the start introduces its run.
 const INTRODUCTION: Duration = Duration::from_secs(3);
@@ -52,6 +53,9 @@ pub struct Stage {
     /// The answer of a lesson, which takes the place of the panels.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub comparison: Option<Box<Comparison>>,
+    /// What the last note names.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub mentions: Vec<Mention>,
 }
 
 impl Stage {
@@ -157,7 +161,7 @@ pub enum StagePanel {
 }
 
 /// A panel without its settings.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema, strum::VariantArray)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema, VariantArray)]
 #[serde(rename_all = "kebab-case")]
 #[non_exhaustive]
 pub enum PanelKind {
@@ -198,7 +202,7 @@ pub enum BlockPart {
 }
 
 /// What a stage can show of its run. `docs/reference/stage.md` describes them.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema, VariantArray)]
 #[serde(rename_all = "kebab-case")]
 #[non_exhaustive]
 pub enum StageFigure {
@@ -312,6 +316,11 @@ impl StageFigure {
             Content::Number(measure) => Some(measure),
             Content::Several(..) => None,
         }
+    }
+
+    /// The figure that shows a measure, if there is one.
+    pub(crate) fn of(measure: Measure) -> Option<Self> {
+        Self::VARIANTS.iter().copied().find(|figure| figure.measure() == Some(measure))
     }
 
     /// What the stage calls it. `node` is the name of the selected node.

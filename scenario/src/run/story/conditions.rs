@@ -1,7 +1,7 @@
 //! What each `when` of a timeline means.
 
 use super::RunView;
-use super::values::Values;
+use super::values::{Values, blocks};
 use crate::catalogue::Measure;
 use crate::measure::{Scope, has_caught_up};
 use crate::preset::variable::EventValue;
@@ -71,7 +71,7 @@ fn outweighed(Occurrence { values, number: depth, reorg, .. }: &Occurrence, at_l
     let (node, fork) = (*reorg)?;
     let (_, height, tip, _) = run.facts.running_tips().find(|(own, ..)| *own == node)?;
     let length = height.checked_sub(fork).filter(|length| length.saturating_add(at_least.max(1)) <= *depth)?;
-    (!run.facts.miners.has_child(height, tip)).then(|| values.clone().with(EventValue::Branches, branches(length, *depth)))
+    (!run.facts.miners.has_child(height, tip)).then(|| values.clone().with_branches(length, *depth))
 }
 
 fn occurrence_of(trigger: &Trigger, &NodeEvent { node, ref event, .. }: &NodeEvent, run: RunView<'_>) -> Option<Occurrence> {
@@ -85,11 +85,11 @@ fn occurrence_of(trigger: &Trigger, &NodeEvent { node, ref event, .. }: &NodeEve
     Some(match (trigger.when, event) {
         (When::Reorg, &Event::Reorg { depth, fork_height, new_tip, .. }) if depth >= at_least && includes(trigger, node, run) => {
             let winner = facts.miners.first_miner_above(fork_height, new_tip).map(|miner| names.of(miner));
-            let values = Values::default().with(Node, names.of(node)).with(Fork, fork_height).with(Depth, blocks(depth));
+            let values = Values::default().with(Node, names.of(node)).with_fork(fork_height).with(Depth, blocks(depth));
             Occurrence { number: depth, ..seen(values.with_optional(Winner, winner)) }
         }
         (When::Outweighed, &Event::Reorg { depth, fork_height, .. }) if includes(trigger, node, run) => {
-            let values = Values::default().with(Node, names.of(node)).with(Fork, fork_height).with(Depth, blocks(depth));
+            let values = Values::default().with(Node, names.of(node)).with_fork(fork_height).with(Depth, blocks(depth));
             Occurrence { number: depth, reorg: Some((node, fork_height)), ..seen(values) }
         }
         (When::Refused, Event::BlockInvalid { changed: Some(body), .. }) if includes(trigger, node, run) => {
@@ -117,19 +117,10 @@ fn occurrence_of(trigger: &Trigger, &NodeEvent { node, ref event, .. }: &NodeEve
             if !matches!((when, stage), (When::DoubleSpend, DoubleSpendStage::Paid) | (When::GaveUp, DoubleSpendStage::GaveUp)) {
                 return None;
             }
-            seen(pair(node, owner(victim)?).with(Amount, format::coins(*amount)).with(Branches, branches(*secret, *public)))
+            seen(pair(node, owner(victim)?).with(Amount, format::coins(*amount)).with_branches(*secret, *public))
         }
         _ => return None,
     })
-}
-
-fn blocks(count: u64) -> String {
-    format::plural(count, "block", "blocks")
-}
-
-/// `2 and 5 blocks`
-fn branches(first: u64, second: u64) -> String {
-    format!("{first} and {}", blocks(second))
 }
 
 /// The values of an entry's note, if it waits for a state, and that holds now.
@@ -189,5 +180,5 @@ fn fork(tips: &SmallSet<(u64, BlockId)>, at_least: u64, run: RunView<'_>) -> Opt
         Some((lower.0 - common, higher.0 - common, common))
     });
     let (shorter, longer, common) = forks.max().filter(|(shorter, ..)| *shorter >= at_least.max(1))?;
-    Some(Values::default().with(EventValue::Fork, common).with(EventValue::Branches, branches(shorter, longer)))
+    Some(Values::default().with_fork(common).with_branches(shorter, longer))
 }

@@ -8,6 +8,7 @@
 
 mod bars;
 mod conditions;
+mod mentions;
 mod observer;
 mod staging;
 mod values;
@@ -15,7 +16,7 @@ mod values;
 use crate::measure::RunFacts;
 use crate::preset::claim::Claim;
 use crate::preset::variable::{Variable, named_in};
-use crate::preset::{Moment, Plan, Scene, Stage, TimedFault, Trigger, When};
+use crate::preset::{Mention, Moment, Plan, Scene, Stage, TimedFault, Trigger, When};
 use crate::values::NameTable;
 use conditions::Occurrence;
 use observer::Observer;
@@ -80,6 +81,14 @@ impl Role {
     }
 }
 
+/// A scene that has occurred, but was not shown yet.
+struct Queued {
+    scene: Scene,
+    role: Role,
+    /// What its note names.
+    mentions: Vec<Mention>,
+}
+
 pub(super) struct Story {
     timed: VecDeque<Moment>,
     entries: Vec<Entry>,
@@ -88,8 +97,7 @@ pub(super) struct Story {
     shown: String,
     /// The scenes so far, each only the first time.
     pub scenes: Vec<Moment>,
-    /// The scenes that have occurred, but were not shown yet.
-    queue: VecDeque<(Scene, Role)>,
+    queue: VecDeque<Queued>,
     has_left_script: bool,
     observer: Observer,
     pub staging: Option<Staging>,
@@ -180,11 +188,12 @@ impl Story {
             return;
         }
 
+        let mentions = mentions::of_note(scene.note.as_deref().unwrap_or_default(), &values, &scope, run.names);
         scene.note = scene.note.map(|note| values.fill(&note, &scope, run.names));
         if is_first {
             self.scenes.push(Moment { at: run.elapsed, scene: scene.clone() });
         }
-        self.queue.push_back((scene, role));
+        self.queue.push_back(Queued { scene, role, mentions });
     }
 
     /// The run goes on beyond its duration, by which the story of a stage should have ended.
@@ -198,14 +207,14 @@ impl Story {
         self.has_left_script = true;
         let scene = Scene { note: Some(note.to_owned()), pause: true, select, ..Scene::default() };
         self.scenes.push(Moment { at: now, scene: scene.clone() });
-        self.queue.push_back((scene, Role::Departure));
+        self.queue.push_back(Queued { scene, role: Role::Departure, mentions: Vec::new() });
     }
 
     /// Takes the next scene from the queue, and changes the stage for it.
     pub(super) fn show_next(&mut self) -> Option<Scene> {
-        let (scene, role) = self.queue.pop_front()?;
+        let Queued { scene, role, mentions } = self.queue.pop_front()?;
         if let Some(staging) = &mut self.staging {
-            staging.apply(&scene);
+            staging.apply(&scene, mentions);
             staging.stage.steps.0 += u32::from(role == Role::Step);
             staging.stage.is_off_script |= role == Role::Departure;
         }
@@ -226,7 +235,7 @@ impl Story {
 
     /// The stage with the figures of this moment, if anything on it has changed.
     pub(super) fn new_stage(&mut self, run: RunView<'_>) -> Option<Stage> {
-        let steps_left = self.awaited_steps() + self.queue.iter().filter(|(_, role)| *role != Role::Aside).count();
+        let steps_left = self.awaited_steps() + self.queue.iter().filter(|queued| queued.role != Role::Aside).count();
         self.staging.as_mut()?.update(steps_left as u32, self.observer.scope(run), run)
     }
 

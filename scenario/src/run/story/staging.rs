@@ -3,7 +3,7 @@
 use super::RunView;
 use super::bars::bars;
 use crate::measure::Scope;
-use crate::preset::{PanelKind, Plan, Scene, Stage, StageFigure, StagePanel};
+use crate::preset::{Mention, PanelKind, Plan, Scene, Stage, StageFigure, StagePanel};
 use rumormill_node::small_set::SmallSet;
 
 pub(in crate::run) struct Staging {
@@ -41,8 +41,11 @@ impl Staging {
         self.stage.panels.iter().any(|panel| panel.kind() == kind)
     }
 
-    pub(super) fn apply(&mut self, scene: &Scene) {
+    pub(super) fn apply(&mut self, scene: &Scene, mentions: Vec<Mention>) {
         let stage = &mut self.stage;
+        if scene.note.is_some() {
+            stage.mentions = mentions;
+        }
         stage.subject = scene.select.or(stage.subject);
         if scene.stage.is_empty() {
             stage.main_panel = scene.main_panel.or(stage.main_panel);

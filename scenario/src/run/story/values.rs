@@ -4,18 +4,55 @@ use crate::catalogue::Value;
 use crate::measure::Scope;
 use crate::preset::claim::{Claim, Term};
 use crate::preset::variable::{EventValue, UNKNOWN, Variable, fill};
-use crate::values::NameTable;
+use crate::values::{NameTable, format};
 use rumormill_node::small_map::SmallMap;
-use std::fmt::Display;
+use std::fmt::{self, Display};
 
 /// The values of what an entry has waited for.
 #[derive(Clone, Default)]
-pub(super) struct Values(SmallMap<EventValue, String>);
+pub(super) struct Values(SmallMap<EventValue, Told>);
+
+/// One of them.
+#[derive(Clone)]
+pub(super) enum Told {
+    Text(String),
+    Height(u64),
+    /// The lengths of two branches.
+    Branches(u64, u64),
+}
+
+impl Display for Told {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Text(text) => f.write_str(text),
+            Self::Height(height) => write!(f, "{height}"),
+            Self::Branches(first, second) => write!(f, "{first} and {}", blocks(*second)),
+        }
+    }
+}
+
+pub(super) fn blocks(count: u64) -> String {
+    format::plural(count, "block", "blocks")
+}
 
 impl Values {
     pub(super) fn with(mut self, name: EventValue, value: impl Display) -> Self {
-        self.0.insert(name, value.to_string());
+        self.0.insert(name, Told::Text(value.to_string()));
         self
+    }
+
+    pub(super) fn with_fork(mut self, height: u64) -> Self {
+        self.0.insert(EventValue::Fork, Told::Height(height));
+        self
+    }
+
+    pub(super) fn with_branches(mut self, first: u64, second: u64) -> Self {
+        self.0.insert(EventValue::Branches, Told::Branches(first, second));
+        self
+    }
+
+    pub(super) fn get(&self, name: EventValue) -> Option<&Told> {
+        self.0.get(&name)
     }
 
     pub(super) fn with_optional(self, name: EventValue, value: Option<String>) -> Self {
@@ -35,7 +72,7 @@ impl Values {
                 }),
                 // A note at a fixed time has no event, and may have such a word in braces for reasons of its own.
                 Variable::Event(_) if self.0.is_empty() => return None,
-                Variable::Event(name) => self.0.get(&name).cloned(),
+                Variable::Event(name) => self.get(name).map(Told::to_string),
             };
             Some(value.unwrap_or_else(|| UNKNOWN.to_owned()))
         })
@@ -47,7 +84,7 @@ impl Values {
 
     fn term(&self, variable: Variable, scope: &Scope<'_>, names: &NameTable) -> Option<Term> {
         Some(match variable {
-            Variable::Event(name) => Term::Text(self.0.get(&name)?.clone()),
+            Variable::Event(name) => Term::Text(self.get(name)?.to_string()),
             Variable::Measure(measure) => match scope.value(measure)? {
                 Value::Node(node) => Term::Text(names.of(node)),
                 Value::Ratio(ratio) => Term::Number(ratio),

@@ -12,6 +12,7 @@ mod digits;
 mod download;
 mod figures;
 pub(crate) mod head;
+pub(crate) mod leftovers;
 mod mempool;
 mod peers;
 mod punch;

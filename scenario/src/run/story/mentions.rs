@@ -1,0 +1,77 @@
+//! Finds what a note names: the nodes by their names, and the blocks and numbers by the values in its braces.
+
+use super::values::{Told, Values, blocks};
+use crate::catalogue::{Measure, Unit};
+use crate::measure::Scope;
+use crate::preset::variable::{EventValue, Variable, fill, named_in};
+use crate::preset::{Mention, StageFigure, Subject};
+use crate::values::NameTable;
+
+/// `template` is the note before its values are filled in.
+pub(super) fn of_note(template: &str, values: &Values, scope: &Scope<'_>, names: &NameTable) -> Vec<Mention> {
+    let mut found = nodes(&values.fill(template, scope, names), names);
+    for variable in named_in(template) {
+        match variable {
+            Variable::Measure(measure) => found.extend(of_measure(measure, scope, names)),
+            Variable::Event(name) => found.extend(of_event(name, values)),
+        }
+    }
+
+    let mut mentions: Vec<Mention> = Vec::new();
+    for mention in found {
+        if mentions.iter().all(|other| other.subject != mention.subject) {
+            mentions.push(mention);
+        }
+    }
+    mentions
+}
+
+fn nodes(note: &str, names: &NameTable) -> Vec<Mention> {
+    let mut mentions = Vec::new();
+    for word in note.split(|character: char| !character.is_alphanumeric() && !"-_".contains(character)) {
+        if let Some(node) = names.node(word) {
+            mentions.push(Mention { subject: Subject::Node(node), text: word.to_owned(), label: String::new() });
+        }
+    }
+    mentions
+}
+
+fn of_measure(measure: Measure, scope: &Scope<'_>, names: &NameTable) -> Option<Mention> {
+    if measure.unit() == Unit::Node {
+        return None;
+    }
+
+    let value = scope.value(measure)?;
+    let text = measure.describe(value);
+    let subject = match StageFigure::of(measure) {
+        Some(figure) => Subject::of_figure(figure, value.whole()),
+        None => Subject::Value(text.clone()),
+    };
+    let label = match measure.entry().label {
+        "" => Variable::Measure(measure).name().replace('_', " "),
+        label => fill(label, |_| Some(names.of(scope.selected))),
+    };
+    Some(Mention { subject, text, label })
+}
+
+fn of_event(name: EventValue, values: &Values) -> Vec<Mention> {
+    let label = match name {
+        // Nodes are found by their names, and a reason is no number.
+        EventValue::Node | EventValue::Peer | EventValue::Via | EventValue::Winner | EventValue::Reason => return Vec::new(),
+        EventValue::Fork => "last common block",
+        EventValue::Branches => "branch",
+        EventValue::Depth => "dropped",
+        _ => name.into(),
+    };
+
+    match values.get(name) {
+        Some(Told::Text(text)) => vec![number(text.clone(), label)],
+        Some(Told::Height(height)) => vec![Mention { subject: Subject::Block(*height), ..number(height.to_string(), label) }],
+        Some(Told::Branches(first, second)) => vec![number(blocks(*first), label), number(blocks(*second), label)],
+        None => Vec::new(),
+    }
+}
+
+fn number(text: String, label: &str) -> Mention {
+    Mention { subject: Subject::Value(text.clone()), text, label: label.to_owned() }
+}
