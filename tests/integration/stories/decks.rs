@@ -1,7 +1,9 @@
 //! Every demo and lesson plays to its end and back with PageDown and PageUp, and its pictures show its subject.
+//!
+//! With `--nocapture`, a test prints all its slides.
 
 use super::presenter::{DESKTOP, PROJECTOR, Presenter};
-use super::{demo, lesson, truth};
+use super::{demo, lesson, subjects, truth};
 use rumormill_scenario::preset::DEMOS;
 use rumormill_scenario::{Preset, Speed};
 use rumormill_ui::KeyCode;
@@ -37,7 +39,10 @@ fn real_time(presenter: &Presenter) -> Duration {
 fn check_deck(mut presenter: Presenter, subject: &[&str]) -> Vec<Slide> {
     let title = presenter.preset().title.clone();
     let mut slides = Vec::new();
+    let mut faults = Vec::new();
     loop {
+        println!("{}\n{}", presenter.drawing(PROJECTOR), presenter.drawing(DESKTOP));
+        faults.extend(subjects::faults(&mut presenter));
         truth::check_slide(&presenter);
         assert!(!presenter.is_off_script(), "{title} leaves its script after {:?}", slides.last());
         assert!(presenter.app.is_at_answer() || real_time(&presenter) <= TWO_MINUTES, "{title} takes too long");
@@ -54,6 +59,8 @@ fn check_deck(mut presenter: Presenter, subject: &[&str]) -> Vec<Slide> {
         }
         presenter.next();
     }
+
+    assert!(faults.is_empty(), "{}", faults.join("\n"));
 
     for size in 0..2 {
         let pictures: Vec<_> = slides.iter().map(|slide| slide.pictures[size].as_str()).collect();
@@ -80,68 +87,114 @@ fn steps(preset: &Preset) -> impl Iterator<Item = &rumormill_scenario::Scene> {
     preset.story.iter().map(|moment| &moment.scene).chain(awaited).filter(|scene| scene.note.is_some())
 }
 
-#[test]
-#[ignore = "takes long: `.ci/run` plays it"]
-fn demos_play_to_their_end_and_back_and_show_their_subject() {
-    let subjects: [&[&str]; DEMOS.len()] = [
-        &["main chain", "dropped"],
-        &["→ shop", "→ mallory", "public", "secret", "2 confirmations"],
-        &["→ shop", "mallory 60%", "dropped", "reversed"],
-        &["pool 33%", "secret"],
-        &["have to wait", "alice 0.01", "bob: fee 2.00", "full"],
-        &["europe", "stale blocks"],
-        &["miner", "3 hops"],
-        &["validated", "of 20,0", "by peer"],
-        &["attacker", "reputation", "MB/s"],
-        &["3 of 3 hostile", "height of victim"],
-        &["NAT router", "introduce", "handshake-ack"],
-        &["slow", "medium", "fast", "work", "dropped"],
-        &["get-block", "are valid", "bob pays carol"],
-    ];
-    for ((name, _), subject) in DEMOS.iter().zip(subjects) {
-        let preset = demo(name, &[]);
-        assert!(steps(&preset).all(|scene| scene.pause), "a step of {name} doesn't wait");
+fn check_demo(name: &str, subject: &[&str]) {
+    let preset = demo(name, &[]);
+    assert!(steps(&preset).all(|scene| scene.pause), "a step of {name} doesn't wait");
 
-        let slides = check_deck(Presenter::of_demo(&preset), subject);
-        for text in steps(&preset).filter_map(|scene| scene.note.as_ref()) {
-            assert!(slides.iter().any(|slide| truth::is_note_of(text, &slide.note)), "{name} never says {text:?}");
-        }
+    let slides = check_deck(Presenter::of_demo(&preset), subject);
+    for text in steps(&preset).filter_map(|scene| scene.note.as_ref()) {
+        assert!(slides.iter().any(|slide| truth::is_note_of(text, &slide.note)), "{name} never says {text:?}");
+    }
+}
+
+/// It plays both runs, and ends with an answer from their figures.
+fn check_lesson(number: usize, subject: &[&str]) {
+    let runs = lesson(number);
+    assert!([&runs.before, &runs.after].into_iter().flat_map(steps).all(|scene| scene.pause), "lesson {number}");
+    let conclusion = runs.conclusion.clone().unwrap();
+
+    let slides = check_deck(Presenter::of_lesson(runs), subject);
+    let answer = slides.last().unwrap();
+    let figures = truth::values_in(&conclusion, &answer.note).unwrap_or_else(|| panic!("{:?} is no answer", answer.note));
+    assert!(figures.len() >= 2, "lesson {number} compares nothing");
+    for picture in &answer.pictures {
+        assert!(figures.iter().all(|figure| picture.contains(figure)), "{figures:?} aren't all on the screen:\n{picture}");
+    }
+}
+
+/// A test for each story, and the list of those that have one.
+macro_rules! decks {
+    ($check:ident; $($test:ident: $story:literal shows $subject:expr;)*) => {
+        $(
+            #[test]
+            #[ignore = "takes long: `.ci/run` plays it"]
+            fn $test() {
+                super::$check($story, &$subject);
+            }
+        )*
+
+        pub(super) const TESTED: usize = [$($story),*].len();
+    };
+}
+
+mod demos_play {
+    decks! {
+        check_demo;
+
+        partition_heal: "partition-heal" shows ["main chain", "dropped"];
+
+        double_spend: "double-spend" shows ["→ shop", "→ mallory", "public", "secret", "2 confirmations"];
+
+        majority_attack: "majority-attack" shows ["→ shop", "mallory 60%", "dropped", "reversed"];
+
+        selfish_mining: "selfish-mining" shows ["pool 33%", "secret"];
+
+        fee_market: "fee-market" shows ["have to wait", "alice 0.01", "bob: fee 2.00", "full"];
+
+        world: "world" shows ["europe", "stale blocks"];
+
+        thousand: "thousand" shows ["miner", "3 hops"];
+
+        late_joiner: "late-joiner" shows ["validated", "of 20,0", "by peer"];
+
+        spam: "spam" shows ["attacker", "reputation", "MB/s"];
+
+        eclipse: "eclipse" shows ["3 of 3 hostile", "height of victim"];
+
+        behind_routers: "behind-routers" shows ["NAT router", "introduce", "handshake-ack"];
+
+        tristream: "tristream" shows ["slow", "medium", "fast", "work", "dropped"];
+
+        handshake: "handshake" shows ["get-block", "are valid", "bob pays carol"];
+    }
+}
+
+mod lessons_play {
+    decks! {
+        check_lesson;
+
+        block: 0 shows ["nonce", "target", "parent", "Merkle root"];
+
+        shortcuts: 1 shows ["a block reaches 95% in"];
+
+        latency: 2 shows ["stale blocks"];
+
+        block_time: 3 shows ["share of stale blocks"];
+
+        announce_or_push: 4 shows ["a payment reaches 95% in", "bytes sent"];
+
+        packet_loss: 5 shows ["lowest height"];
+
+        partition: 6 shows ["deepest reorg"];
+
+        number_of_peers: 7 shows ["a block reaches 95% in", "messages sent"];
+
+        random_variation: 8 shows ["blocks found"];
+
+        selfish_mining: 9 shows ["share of the main chain", "pool 30%"];
+
+        eclipse: 10 shows ["height of n29"];
+
+        double_spend: 11 shows ["attempts", "success rate"];
+
+        routers: 12 shows ["stale blocks"];
     }
 }
 
 #[test]
-#[ignore = "takes long: `.ci/run` plays it"]
-fn lessons_play_both_runs_and_end_with_an_answer_from_their_figures() {
-    let subjects: [&[&str]; 13] = [
-        &["nonce", "target", "parent", "Merkle root"],
-        &["a block reaches 95% in"],
-        &["stale blocks"],
-        &["share of stale blocks"],
-        &["a payment reaches 95% in", "bytes sent"],
-        &["lowest height"],
-        &["deepest reorg"],
-        &["a block reaches 95% in", "messages sent"],
-        &["blocks found"],
-        &["share of the main chain", "pool 30%"],
-        &["height of n29"],
-        &["attempts", "success rate"],
-        &["stale blocks"],
-    ];
-    assert_eq!(rumormill_scenario::preset::lessons::numbered().count(), subjects.len());
-
-    for (number, subject) in subjects.into_iter().enumerate() {
-        let runs = lesson(number);
-        assert!([&runs.before, &runs.after].into_iter().flat_map(steps).all(|scene| scene.pause), "lesson {number}");
-        let conclusion = runs.conclusion.clone().unwrap();
-
-        let slides = check_deck(Presenter::of_lesson(runs), subject);
-        let answer = slides.last().unwrap();
-        let figures = truth::values_in(&conclusion, &answer.note).unwrap_or_else(|| panic!("{:?} is no answer", answer.note));
-        assert!(figures.len() >= 2, "lesson {number} compares nothing");
-        for picture in &answer.pictures {
-            assert!(figures.iter().all(|figure| picture.contains(figure)), "{figures:?} aren't all on the screen:\n{picture}");
-        }
-    }
+fn every_demo_and_lesson_is_played() {
+    assert_eq!(demos_play::TESTED, DEMOS.len());
+    assert_eq!(lessons_play::TESTED, rumormill_scenario::preset::lessons::numbered().count());
 }
 
 /// Seeds of twenty with which a story has to reach its end in two minutes. Chance decides whether a fork or an attack happens in time,

@@ -5,6 +5,7 @@ mod controls;
 mod decks;
 mod presenter;
 mod screens;
+mod subjects;
 mod truth;
 
 use rumormill_scenario::preset::lessons::{self, Lesson, LessonRuns};

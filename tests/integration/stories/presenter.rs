@@ -3,6 +3,8 @@
 use super::small_preset;
 use ratatui::buffer::{Buffer, Cell};
 use ratatui::layout::Rect;
+use ratatui::style::Modifier;
+use ratatui::symbols::pixel::QUADRANTS;
 use ratatui::widgets::{Clear, Widget as _};
 use rumormill_scenario::Preset;
 use rumormill_scenario::preset::lessons::LessonRuns;
@@ -147,11 +149,20 @@ impl Presenter {
 
     /// The same with the title and the note covered.
     pub(super) fn picture(&mut self, size: Size) -> String {
-        let mut buffer = self.draw(size);
-        let is_note = |row: &String| row.trim().is_empty() || row.trim_start().starts_with('▌');
-        let covered = 1 + rows(&buffer).skip(1).take_while(is_note).count();
-        Clear.render(Rect { height: covered as u16, ..buffer.area }, &mut buffer);
+        let buffer = without_head(self.draw(size));
         self.app.text(&buffer)
+    }
+
+    /// The words of that picture that stand out: those in reverse video, and the large digits.
+    pub(super) fn marked(&mut self, size: Size) -> String {
+        let mut buffer = without_head(self.draw(size));
+        for cell in &mut buffer.content {
+            let is_large = cell.symbol().chars().all(|symbol| QUADRANTS.contains(&symbol));
+            if !is_large && !cell.modifier.contains(Modifier::REVERSED) {
+                cell.reset();
+            }
+        }
+        self.app.text(&buffer).split_whitespace().collect::<Vec<_>>().join(" ")
     }
 
     /// Every symbol on the screen.
@@ -171,6 +182,13 @@ impl Presenter {
         self.app.draw(buffer.area, &mut buffer);
         buffer
     }
+}
+
+fn without_head(mut buffer: Buffer) -> Buffer {
+    let note = rows(&buffer).skip(1).take_while(|row| row.trim().is_empty() || row.trim_start().starts_with('▌'));
+    let covered = 1 + note.count();
+    Clear.render(Rect { height: covered as u16, ..buffer.area }, &mut buffer);
+    buffer
 }
 
 fn rows(buffer: &Buffer) -> impl Iterator<Item = String> {
