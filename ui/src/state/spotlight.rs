@@ -4,6 +4,8 @@
 //! counts as shown. The stage then adds whatever no panel has shown.
 
 use super::RenderContext;
+use crate::canvas::line_writer::width;
+use ratatui::layout::Rect;
 use ratatui::style::Style;
 use rumormill_scenario::preset::{Mention, Subject};
 use std::cell::Cell;
@@ -39,13 +41,57 @@ impl<'a> Spotlight<'a> {
 impl RenderContext<'_> {
     /// The style for a subject that is about to be drawn in full: the usual one, unless the note names it.
     pub(crate) fn spot(&self, subject: &Subject, usual: Style) -> Style {
-        let Some(position) = self.spotlight.subjects().position(|named| named == subject) else { return usual };
-        self.spotlight.is_shown[position].set(true);
-        usual.not_dim().bold().reversed()
+        let mut style = usual;
+        for (named, is_shown) in self.spotlight.subjects().zip(&self.spotlight.is_shown) {
+            if named == subject {
+                is_shown.set(true);
+                style = usual.not_dim().bold().reversed();
+            }
+        }
+        style
     }
 
     /// The same for a number with its unit or noun, written as in a note: `90.00`, `5 blocks`.
     pub(crate) fn spot_value(&self, text: &str, usual: Style) -> Style {
         self.spot(&Subject::Value(text.to_owned()), usual)
+    }
+
+    /// Writes a label in which the nodes and the values of the note stand out.
+    pub(crate) fn put_spotted(&mut self, area: Rect, label: &str, style: Style) {
+        self.line(area).put(label, style);
+        for mention in self.spotlight.mentions {
+            // A bare height or figure could be any number.
+            if !matches!(mention.subject, Subject::Node(_) | Subject::Value(_)) {
+                continue;
+            }
+            if let Some(start) = find_words(label, &mention.text)
+                && width(&label[..start + mention.text.len()]) <= area.width.into()
+                && !area.is_empty()
+            {
+                let style = self.spot(&mention.subject, style);
+                self.line(area).skip(width(&label[..start])).put(&mention.text, style);
+            }
+        }
+    }
+}
+
+/// Where a text has these words, and not just the same characters inside of others.
+fn find_words(text: &str, words: &str) -> Option<usize> {
+    text.match_indices(words).map(|(start, _)| start).find(|start| {
+        let before = &text[..*start];
+        let after = text[start + words.len()..].trim_start_matches([',', ':']);
+        (before.is_empty() || before.ends_with(' ')) && (after.is_empty() || after.starts_with(' '))
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_whole_words_are_found() {
+        assert_eq!(find_words("n12, n1, fee 2.00", "n1"), Some(5));
+        assert_eq!(find_words("bob, fee 12.00", "2.00"), None);
+        assert_eq!(find_words("2,000 blocks", "2"), None);
     }
 }

@@ -12,6 +12,9 @@ pub struct Mention {
     pub text: String,
     /// What a number is, for a picture that has no other place for it. Empty for a node.
     pub label: String,
+    /// The figure that has this number, even if its subject is a block.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub figure: Option<StageFigure>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

@@ -257,7 +257,7 @@ impl StagePanel {
     }
 
     /// The figures that it shows.
-    pub(crate) fn figures(&self) -> Vec<StageFigure> {
+    pub fn figures(&self) -> Vec<StageFigure> {
         match self {
             Self::Figures { show, .. } => show.clone(),
             Self::Curve { figure, beside } => std::iter::once(*figure).chain(*beside).collect(),

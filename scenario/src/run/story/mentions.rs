@@ -19,7 +19,7 @@ pub(super) fn of_note(template: &str, values: &Values, scope: &Scope<'_>, names:
 
     let mut mentions: Vec<Mention> = Vec::new();
     for mention in found {
-        if mentions.iter().all(|other| other.subject != mention.subject) {
+        if mentions.iter().all(|other| other.subject != mention.subject || other.figure != mention.figure) {
             mentions.push(mention);
         }
     }
@@ -30,7 +30,7 @@ fn nodes(note: &str, names: &NameTable) -> Vec<Mention> {
     let mut mentions = Vec::new();
     for word in note.split(|character: char| !character.is_alphanumeric() && !"-_".contains(character)) {
         if let Some(node) = names.node(word) {
-            mentions.push(Mention { subject: Subject::Node(node), text: word.to_owned(), label: String::new() });
+            mentions.push(Mention { subject: Subject::Node(node), text: word.to_owned(), label: String::new(), figure: None });
         }
     }
     mentions
@@ -43,7 +43,8 @@ fn of_measure(measure: Measure, scope: &Scope<'_>, names: &NameTable) -> Option<
 
     let value = scope.value(measure)?;
     let text = measure.describe(value);
-    let subject = match StageFigure::of(measure) {
+    let figure = StageFigure::of(measure);
+    let subject = match figure {
         Some(figure) => Subject::of_figure(figure, value.whole()),
         None => Subject::Value(text.clone()),
     };
@@ -51,7 +52,7 @@ fn of_measure(measure: Measure, scope: &Scope<'_>, names: &NameTable) -> Option<
         "" => Variable::Measure(measure).name().replace('_', " "),
         label => fill(label, |_| Some(names.of(scope.selected))),
     };
-    Some(Mention { subject, text, label })
+    Some(Mention { subject, text, label, figure })
 }
 
 fn of_event(name: EventValue, values: &Values) -> Vec<Mention> {
@@ -73,5 +74,5 @@ fn of_event(name: EventValue, values: &Values) -> Vec<Mention> {
 }
 
 fn number(text: String, label: &str) -> Mention {
-    Mention { subject: Subject::Value(text.clone()), text, label: label.to_owned() }
+    Mention { subject: Subject::Value(text.clone()), text, label: label.to_owned(), figure: None }
 }

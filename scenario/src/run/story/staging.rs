@@ -12,6 +12,7 @@ pub(in crate::run) struct Staging {
     published: Option<Stage>,
     /// Those of all scenes.
     panels: Vec<StagePanel>,
+    /// Those of these panels, and those that notes have named so far.
     figures: SmallSet<StageFigure>,
 }
 
@@ -44,6 +45,7 @@ impl Staging {
     pub(super) fn apply(&mut self, scene: &Scene, mentions: Vec<Mention>) {
         let stage = &mut self.stage;
         if scene.note.is_some() {
+            self.figures.extend(mentions.iter().filter_map(|mention| mention.figure));
             stage.mentions = mentions;
         }
         stage.subject = scene.select.or(stage.subject);

@@ -1,11 +1,13 @@
-//! Places the panels of a stage. Where not all of them have the room that they need, the main one stays and the others give way.
+//! Places the panels of a stage. Where not all of them have the room that they need, the main one stays and the others give way,
+//! first those that show nothing of the note.
 
-use super::chain;
+use super::{chain, figures};
 use crate::canvas::layout::{self, Size};
 use ratatui::layout::Rect;
-use rumormill_scenario::preset::{PanelKind, Stage, StagePanel};
+use rumormill_scenario::preset::{PanelKind, Stage, StagePanel, Subject};
 
 const MAX_PANELS: usize = 3;
+const MAX_FIGURES: usize = 4;
 /// With fewer columns, two panels beside each other and a third below them are too much to take in.
 const ROOM_FOR_THREE: u16 = 100;
 /// The percentage of a row that figures take beside another panel.
@@ -24,7 +26,16 @@ struct Need {
 struct Slot<'a> {
     panel: &'a StagePanel,
     need: Need,
-    is_main: bool,
+    priority: Priority,
+}
+
+/// The order in which panels give way.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Priority {
+    Background,
+    /// It shows something that the note names.
+    Named,
+    Main,
 }
 
 impl Need {
@@ -55,46 +66,79 @@ impl Need {
     }
 }
 
-impl Slot<'_> {
-    /// Whether it tells its story from left to right, and so never shares its row with just one other panel.
-    fn is_wide(&self) -> bool {
-        use PanelKind::{Chain, Conversation, Download, Punch, Streams, Tamper};
-        matches!(self.panel.kind(), Chain | Download | Conversation | Punch | Streams | Tamper)
+/// Whether a panel tells its story from left to right, and so never shares its row with just one other panel.
+const fn is_wide(kind: PanelKind) -> bool {
+    use PanelKind::{Chain, Conversation, Download, Punch, Streams, Tamper};
+    matches!(kind, Chain | Download | Conversation | Punch | Streams | Tamper)
+}
+
+/// The panels of the preset, and the figures that only the note names. Those join the first panel of figures, or else get their own.
+fn panels(stage: &Stage) -> Vec<StagePanel> {
+    let mut panels = stage.panels[..stage.panels.len().min(MAX_PANELS)].to_vec();
+    let added = figures::unlisted(stage);
+    if added.is_empty() {
+        return panels;
+    }
+
+    if let Some(StagePanel::Figures { show, .. }) = panels.iter_mut().find(|panel| panel.kind() == PanelKind::Figures) {
+        show.extend(added);
+        show.truncate(MAX_FIGURES);
+    } else if panels.len() < MAX_PANELS {
+        // Figures stand to the right of a picture, and above whatever takes a whole row.
+        let place = panels.iter().position(|panel| is_wide(panel.kind())).unwrap_or(panels.len());
+        panels.insert(place, StagePanel::Figures { title: None, show: added });
+    }
+    panels
+}
+
+fn shows_subject(panel: &StagePanel, stage: &Stage) -> bool {
+    match panel {
+        StagePanel::Chain => stage.mentions.iter().any(|mention| matches!(mention.subject, Subject::Block(_))),
+        _ => panel.figures().iter().any(|figure| figures::is_named(stage, *figure)),
     }
 }
 
-pub(super) fn arrange(stage: &Stage, area: Rect, size: Size) -> Vec<(&StagePanel, Rect)> {
-    let panels = &stage.panels[..stage.panels.len().min(MAX_PANELS)];
-    let named = panels.iter().rposition(|panel| Some(panel.kind()) == stage.main_panel);
-    let main = named.unwrap_or(panels.len().saturating_sub(1));
+pub(super) fn arrange(stage: &Stage, area: Rect, size: Size) -> Vec<(StagePanel, Rect)> {
+    let panels = panels(stage);
+    let main_kind = stage.main_panel.filter(|kind| stage.panels.iter().any(|panel| panel.kind() == *kind));
+    let main_kind = main_kind.or_else(|| stage.panels.iter().take(MAX_PANELS).next_back().map(StagePanel::kind));
+    let main = panels.iter().rposition(|panel| Some(panel.kind()) == main_kind);
 
     let mut slots = Vec::new();
     for (position, panel) in panels.iter().enumerate() {
-        let is_main = position == main;
-        slots.push(Slot { panel, need: Need::of(panel.kind(), is_main, stage, size), is_main });
+        let is_main = Some(position) == main;
+        let priority = if is_main {
+            Priority::Main
+        } else if shows_subject(panel, stage) {
+            Priority::Named
+        } else {
+            Priority::Background
+        };
+        slots.push(Slot { panel, need: Need::of(panel.kind(), is_main, stage, size), priority });
     }
 
-    while let Some(first_other) = slots.iter().position(|slot| !slot.is_main) {
+    while slots.len() > 1 {
         if let Some(areas) = shapes(&slots, area.width).iter().find_map(|rows| place(rows, area)) {
             return areas;
         }
-        slots.remove(first_other);
+        let least = (0..slots.len()).min_by_key(|position| slots[*position].priority);
+        slots.remove(least.unwrap_or(0));
     }
-    slots.into_iter().map(|slot| (slot.panel, area)).collect()
+    slots.into_iter().map(|slot| (slot.panel.clone(), area)).collect()
 }
 
 /// The ways to put panels into rows, the best first.
 fn shapes<'s, 'a>(slots: &'s [Slot<'a>], width: u16) -> Vec<Vec<&'s [Slot<'a>]>> {
     let stacked = slots.chunks(1).collect();
     match slots {
-        [left, right] if !left.is_wide() && !right.is_wide() => vec![vec![slots], stacked],
+        [left, right] if !is_wide(left.panel.kind()) && !is_wide(right.panel.kind()) => vec![vec![slots], stacked],
         [_, _, _] if width >= ROOM_FOR_THREE => vec![slots.chunks(2).collect(), stacked],
         _ => vec![stacked],
     }
 }
 
 /// `None` if any panel would get less than it needs.
-fn place<'a>(rows: &[&[Slot<'a>]], area: Rect) -> Option<Vec<(&'a StagePanel, Rect)>> {
+fn place(rows: &[&[Slot<'_>]], area: Rect) -> Option<Vec<(StagePanel, Rect)>> {
     let mut areas = Vec::new();
     let mut rest = area;
     for (slots, height) in rows.iter().zip(heights(rows, area.height)?) {
@@ -103,9 +147,9 @@ fn place<'a>(rows: &[&[Slot<'a>]], area: Rect) -> Option<Vec<(&'a StagePanel, Re
         match slots {
             [left, right] => {
                 let (first, second) = layout::left(row, left_width(left, right, row.width)?);
-                areas.extend([(left.panel, first), (right.panel, second)]);
+                areas.extend([(left.panel.clone(), first), (right.panel.clone(), second)]);
             }
-            _ => areas.extend(slots.iter().map(|slot| (slot.panel, row))),
+            _ => areas.extend(slots.iter().map(|slot| (slot.panel.clone(), row))),
         }
     }
     Some(areas)

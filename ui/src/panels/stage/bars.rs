@@ -27,20 +27,38 @@ pub(super) fn filled(ctx: &RenderContext<'_>, part: u64, whole: u64, columns: us
     }
 }
 
-/// Draws a bar in every `step`th row, between its label and its value.
+/// The most rows that a bar takes, with the gap below it.
+pub(super) const MAX_STEP: u16 = 4;
+
+/// The rows for each of so many bars that fill an area. The last one needs no gap.
+pub(super) fn step(rows: u16, count: usize) -> usize {
+    (usize::from(rows + 1) / count.max(1)).clamp(1, MAX_STEP.into())
+}
+
+/// Draws a bar every `step` rows, between its label and its value. A bar is as thick as that allows.
 pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, bars: &[Bar], step: usize) {
-    let widest = |text: fn(&Bar) -> &str| bars.iter().map(|bar| width(text(bar))).max().unwrap_or(0) + 1;
-    let (labels, theme) = (widest(|bar| &bar.label), ctx.theme);
-    let columns = usize::from(area.width).saturating_sub(labels + widest(|bar| &bar.text));
+    let theme = ctx.theme;
+    let label_columns = bars.iter().map(|bar| width(&bar.label) + 1).max().unwrap_or(0);
+    let value_columns = bars.iter().map(|bar| width(&bar.text) + 1).max().unwrap_or(0);
+    let (labels, rest) = layout::left(area, label_columns as u16);
+    let columns = usize::from(rest.width).saturating_sub(value_columns);
     let highest = bars.iter().map(|bar| bar.value).max().unwrap_or(0);
-    for (row, bar) in bars.iter().enumerate() {
-        let cells = filled(ctx, bar.value, highest, columns);
-        let mut writer = ctx.line(layout::row(area, row * step));
-        writer
-            .left(labels, &bar.label, theme.text)
-            .put(&cells, bar.style)
-            .skip((!cells.is_empty()).into())
-            .put(&bar.text, theme.title);
+    let thickness = step.saturating_sub(1).max(1);
+
+    for (position, bar) in bars.iter().enumerate() {
+        let top = position * step;
+        let mut cells = filled(ctx, bar.value, highest, columns);
+        if thickness > 1 {
+            cells = cells.replace('▆', "█").replace('▖', "▌");
+        }
+        for row in top..top + thickness {
+            ctx.line(layout::row(rest, row)).put(&cells, bar.style);
+        }
+
+        let middle = top + (thickness - 1) / 2;
+        let before_value = width(&cells) + usize::from(!cells.is_empty());
+        ctx.put_spotted(layout::row(labels, middle), &bar.label, theme.text);
+        ctx.put_spotted(layout::row(layout::left(rest, before_value as u16).1, middle), &bar.text, theme.title);
     }
 }
 

@@ -10,7 +10,7 @@ use ratatui::style::Style;
 use ratatui::symbols::Marker;
 use ratatui::text::Line;
 use ratatui::widgets::{Axis, Chart, Dataset, GraphType, Widget as _};
-use rumormill_scenario::preset::{Stage, StageFigure};
+use rumormill_scenario::preset::{Stage, StageFigure, Subject};
 use rumormill_scenario::values::format;
 use std::time::Duration;
 
@@ -30,6 +30,18 @@ struct Series<'a> {
     points: Points<'a>,
     style: Style,
     is_dotted: bool,
+}
+
+impl Series<'_> {
+    fn value(&self) -> Option<u64> {
+        self.points.last().map(|(_, value)| *value)
+    }
+
+    /// `name` is that of the selected node.
+    fn legend_columns(&self, name: &str) -> usize {
+        let value = self.value().map(|value| self.figure.format(value)).unwrap_or_default();
+        width(&self.figure.label(name)) + width(&value) + LEGEND_SPACING
+    }
 }
 
 /// The values and the time that a chart covers.
@@ -104,33 +116,30 @@ fn series<'a>(ctx: &RenderContext<'a>, figure: StageFigure, beside: Option<Stage
 
 /// Names each curve with its present value, on one row if they fit. Returns the area below.
 fn draw_legend(ctx: &mut RenderContext<'_>, area: Rect, stage: &Stage, all: &[Series<'_>]) -> Rect {
-    let theme = ctx.theme;
     let name = subject(ctx, stage).map_or("", |node| &node.name);
-    let texts = |series: &Series<'_>| {
-        let value = series.points.last().map(|(_, value)| series.figure.format(*value));
-        (series.figure.label(name), value.unwrap_or_default())
-    };
-    let columns = |(label, value): &(String, String)| width(label) + width(value) + LEGEND_SPACING;
-    let is_one_row = all.iter().map(|series| columns(&texts(series))).sum::<usize>() <= area.width.into();
-    let (legend, below) = layout::top(area, if is_one_row { 1 } else { all.len() as u16 });
+    let columns: usize = all.iter().map(|series| series.legend_columns(name)).sum();
+    let is_one_row = columns <= area.width.into();
+    let (mut rest, below) = layout::top(area, if is_one_row { 1 } else { all.len() as u16 });
 
-    let mut column = 0;
-    for (position, series) in all.iter().enumerate() {
-        let entry = texts(series);
-        let line = if series.is_dotted { ctx.glyphs.set.choose("··", "..") } else { ctx.glyphs.set.choose("──", "**") };
-        let mut writer = ctx.line(layout::row(legend, if is_one_row { 0 } else { position }));
-        writer
-            .column(column)
-            .put(line, series.style)
-            .skip(1)
-            .put(&entry.0, theme.text)
-            .skip(1)
-            .put(&entry.1, series.style.bold());
-        if is_one_row {
-            column += columns(&entry);
-        }
+    for series in all {
+        let entry;
+        (entry, rest) = if is_one_row { layout::left(rest, series.legend_columns(name) as u16) } else { layout::top(rest, 1) };
+        draw_legend_entry(ctx, entry, series, name);
     }
     below
+}
+
+fn draw_legend_entry(ctx: &mut RenderContext<'_>, area: Rect, series: &Series<'_>, name: &str) {
+    let line = if series.is_dotted { ctx.glyphs.set.choose("·· ", ".. ") } else { ctx.glyphs.set.choose("── ", "** ") };
+    let label = series.figure.label(name);
+    let (sample, rest) = layout::left(area, width(line) as u16);
+    ctx.line(sample).put(line, series.style);
+    ctx.put_spotted(rest, &label, ctx.theme.text);
+
+    if let Some(value) = series.value() {
+        let style = ctx.spot(&Subject::of_figure(series.figure, value), series.style.bold());
+        ctx.line(rest).skip(width(&label) + 1).put(&series.figure.format(value), style);
+    }
 }
 
 fn draw_chart(ctx: &mut RenderContext<'_>, area: Rect, all: &[Series<'_>], bounds: &Bounds, figure: StageFigure) {

@@ -9,81 +9,117 @@ use ratatui::layout::Rect;
 use ratatui::style::Style;
 use ratatui::symbols::pixel::QUADRANTS;
 
-pub(super) const ROWS: u16 = 4;
-/// Columns of a decimal point or a comma. The font would make them as wide as a digit.
-const SEPARATOR: u16 = 2;
+/// The width and the height of a character in the font.
+const PIXELS: u16 = 8;
+/// The width of a decimal point or a comma. The font would make them as wide as a digit.
+const SEPARATOR_PIXELS: u16 = 4;
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum DigitWidth {
-    Wide,
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum DigitSize {
+    /// Ordinary text.
+    Text,
     Narrow,
+    Wide,
+    Tall,
+    Huge,
 }
 
-impl DigitWidth {
-    /// The widest digits with which a text fits.
-    pub(super) fn fitting(text: &str, columns: u16) -> Option<Self> {
-        [Self::Wide, Self::Narrow].into_iter().find(|digits| digits.columns(text) <= columns.into())
+impl DigitSize {
+    pub(super) const LARGEST_FIRST: [Self; 5] = [Self::Huge, Self::Tall, Self::Wide, Self::Narrow, Self::Text];
+
+    /// The width and the height of a pixel, in halves of a cell.
+    const fn pixel(self) -> (u16, u16) {
+        match self {
+            Self::Text | Self::Narrow => (1, 1),
+            Self::Wide => (2, 1),
+            Self::Tall => (2, 2),
+            Self::Huge => (4, 2),
+        }
     }
 
-    fn columns(self, text: &str) -> usize {
+    pub(super) const fn rows(self) -> u16 {
+        match self {
+            Self::Text => 1,
+            _ => PIXELS * self.pixel().1 / 2,
+        }
+    }
+
+    pub(super) fn columns(self, text: &str) -> usize {
+        if self == Self::Text {
+            return width(text);
+        }
+
         let (number, unit) = split(text);
-        number.chars().map(|character| usize::from(self.advance(character))).sum::<usize>() + width(unit) + 1
+        let digits: usize = number.chars().map(|character| usize::from(self.advance(character))).sum();
+        if unit.is_empty() { digits } else { digits + 1 + width(unit) }
+    }
+
+    /// A percent sign is smaller than its digits, where it can be.
+    const fn of(self, character: char) -> Self {
+        match (self, character) {
+            (Self::Huge | Self::Tall, '%') => Self::Wide,
+            _ => self,
+        }
     }
 
     const fn advance(self, character: char) -> u16 {
-        match self {
-            _ if !character.is_ascii_digit() => SEPARATOR,
-            Self::Wide => 8,
-            Self::Narrow => 4,
-        }
-    }
-
-    /// Two bits for the left and the right quadrant that a row of pixels fills in a column of cells.
-    const fn half_cell(self, pixels: u8, column: u16) -> u8 {
-        match self {
-            Self::Wide => (pixels >> column & 1) * 0b11,
-            Self::Narrow => pixels >> (2 * column) & 0b11,
-        }
+        let pixels = if matches!(character, '.' | ',') { SEPARATOR_PIXELS } else { PIXELS };
+        pixels * self.of(character).pixel().0 / 2
     }
 }
 
 /// The number at the start of a text, and the rest.
 fn split(text: &str) -> (&str, &str) {
-    let is_part = |character: char| character.is_ascii_digit() || ".,".contains(character);
-    let (number, rest) = text.split_at(text.find(|character| !is_part(character)).unwrap_or(text.len()));
+    let end = text.find(|character: char| !character.is_ascii_digit() && !".,%".contains(character));
+    let (number, rest) = text.split_at(end.unwrap_or(text.len()));
     (number, rest.trim_start())
 }
 
 /// Draws the number at the start of a text in large digits, and the rest, such as a unit, as usual.
-pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, text: &str, digits: DigitWidth, style: Style) {
-    let area = layout::top(area, ROWS).0.intersection(ctx.buf.area);
-    let (number, unit) = split(text);
+pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, text: &str, size: DigitSize, style: Style) {
+    if size == DigitSize::Text {
+        ctx.line(area).put(text, style.bold());
+        return;
+    }
 
+    let area = layout::top(area, size.rows()).0.intersection(ctx.buf.area);
+    let (number, unit) = split(text);
     let mut rest = area;
     for character in number.chars() {
         let cell;
-        (cell, rest) = layout::left(rest, digits.advance(character));
-        match character {
-            '.' => _ = ctx.line(layout::bottom(cell, 1).1).put("▀", style),
-            ',' => _ = ctx.line(layout::bottom(cell, 1).1).put("▞", style),
-            // The font's zero has a slash, which makes it look like an eight.
-            '0' => draw_glyph(ctx.buf, cell, 'O', digits, style),
-            digit => draw_glyph(ctx.buf, cell, digit, digits, style),
-        }
+        (cell, rest) = layout::left(rest, size.advance(character));
+        let own = size.of(character);
+        draw_glyph(ctx.buf, layout::bottom(cell, own.rows()).1, glyph(character), own, style);
     }
-    ctx.line(layout::bottom(rest, 1).1).skip(1).put(unit, style.bold());
-    ctx.transcript.push((area, text.to_owned()));
+
+    // The lowest row of pixels is below the baseline.
+    let baseline = (PIXELS - 2) * size.pixel().1 / 2;
+    ctx.line(layout::row(rest, baseline.into())).skip(1).put(unit, style.bold());
+
+    let columns = u16::try_from(size.columns(text)).unwrap_or(u16::MAX);
+    ctx.transcript.push((layout::left(area, columns).0, text.to_owned()));
 }
 
-/// Draws an ASCII character of 8 by 8 pixels. A cell shows two rows of pixels, and one or two columns.
-fn draw_glyph(buf: &mut Buffer, area: Rect, character: char, digits: DigitWidth, style: Style) {
-    let glyph = BASIC_LEGACY[character as usize];
+/// The rows of an ASCII character, each with its leftmost pixel in the lowest bit.
+fn glyph(character: char) -> [u8; 8] {
+    match character {
+        '.' | ',' => BASIC_LEGACY[character as usize].map(|row| row >> 1),
+        // The font's zero has a slash, which makes it look like an eight.
+        '0' => BASIC_LEGACY[usize::from(b'O')],
+        _ => BASIC_LEGACY[character as usize],
+    }
+}
+
+fn draw_glyph(buf: &mut Buffer, area: Rect, glyph: [u8; 8], size: DigitSize, style: Style) {
+    let (pixel_width, pixel_height) = size.pixel();
     for position in area.positions() {
-        let column = position.x - area.x;
-        let row = 2 * usize::from(position.y - area.y);
-        let upper = digits.half_cell(glyph[row], column);
-        let lower = digits.half_cell(glyph[row + 1], column);
-        buf[position].set_char(QUADRANTS[usize::from(upper | lower << 2)]).set_style(style);
+        let mut quadrants = 0;
+        for (bit, (right, down)) in [(0, 0), (1, 0), (0, 1), (1, 1)].into_iter().enumerate() {
+            let column = (2 * (position.x - area.x) + right) / pixel_width;
+            let row = (2 * (position.y - area.y) + down) / pixel_height;
+            quadrants |= (glyph[usize::from(row)] >> column & 1) << bit;
+        }
+        buf[position].set_char(QUADRANTS[usize::from(quadrants)]).set_style(style);
     }
 }
 
@@ -92,8 +128,8 @@ mod tests {
     use super::*;
 
     #[test]
-    fn digits_are_as_wide_as_their_area_allows() {
-        let fitting = [30, 29, 18, 17].map(|columns| DigitWidth::fitting("1.25 ms", columns - 1));
-        assert_eq!(fitting, [Some(DigitWidth::Wide), Some(DigitWidth::Narrow), Some(DigitWidth::Narrow), None]);
+    fn unit_stays_text_at_every_size() {
+        assert_eq!(DigitSize::LARGEST_FIRST.map(|size| size.columns("1.25 ms")), [59, 31, 31, 17, 7]);
+        assert_eq!(DigitSize::LARGEST_FIRST.map(|size| size.columns("38%")), [40, 24, 24, 12, 3]);
     }
 }

@@ -38,7 +38,7 @@ pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, stage: &Stage) {
     }
 
     for (panel, area) in arrangement::arrange(stage, area, Size::of(ctx.buf.area)) {
-        draw_panel(ctx, area, stage, panel);
+        draw_panel(ctx, area, stage, &panel);
     }
 }
 

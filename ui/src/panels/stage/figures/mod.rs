@@ -1,0 +1,183 @@
+//! A few figures of the run, as large as the panel allows: numbers, shares and bars.
+
+mod grid;
+
+use super::bars::{self, Bar};
+use super::digits::{self, DigitSize};
+use super::{frame, subject};
+use crate::canvas::layout;
+use crate::canvas::line_writer::width;
+use crate::panels::payments;
+use crate::state::RenderContext;
+use grid::{Cell, Rank};
+use ratatui::layout::Rect;
+use ratatui::style::Style;
+use rumormill_node::small_map::SmallMap;
+use rumormill_scenario::preset::{Stage, StageFigure, Subject};
+use rumormill_scenario::state::model::{BlockPlace, Node};
+use rumormill_scenario::values::format;
+
+/// A share of everything, in parts per million.
+const WHOLE: u64 = 1_000_000;
+
+enum Content {
+    Unknown,
+    /// A text that begins with a number.
+    Number(String, Style),
+    /// The adversaries' part, as text and in parts per million.
+    Share(String, u64),
+    Bars(Vec<Bar>),
+}
+
+/// What a figure is about at the moment, if it's a single number and known.
+pub(super) fn subject_of(stage: &Stage, figure: StageFigure) -> Option<Subject> {
+    Some(Subject::of_figure(figure, *stage.numbers.get(&figure)?))
+}
+
+/// Whether the last note has named a figure. Unlike the spotlight, that lasts until the next note, so the panels keep still.
+pub(super) fn is_named(stage: &Stage, figure: StageFigure) -> bool {
+    stage.mentions.iter().any(|mention| mention.figure == Some(figure))
+}
+
+/// The figures that the last note has named, and that no panel of the preset shows. Heights are left to the panels with blocks.
+pub(super) fn unlisted(stage: &Stage) -> Vec<StageFigure> {
+    let mut figures = Vec::new();
+    for mention in &stage.mentions {
+        if let Subject::Figure(figure) = mention.subject
+            && !stage.panels.iter().any(|panel| panel.figures().contains(&figure))
+        {
+            figures.push(figure);
+        }
+    }
+    figures
+}
+
+/// The point of a note is what it names of the preset's own figures. Otherwise it's whatever figure it names.
+fn ranks(stage: &Stage, figures: &[StageFigure]) -> Vec<Rank> {
+    let added = unlisted(stage);
+    let mut leads: Vec<_> = figures.iter().filter(|figure| is_named(stage, **figure)).collect();
+    if leads.iter().any(|figure| !added.contains(figure)) {
+        leads.retain(|figure| !added.contains(figure));
+    }
+    figures.iter().map(|figure| if leads.is_empty() || leads.contains(&figure) { Rank::Lead } else { Rank::Background }).collect()
+}
+
+pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, stage: &Stage, title: Option<&str>, figures: &[StageFigure]) {
+    let inside = frame(ctx, area, title.unwrap_or("So far"), "");
+    let node = subject(ctx, stage);
+    let contents: Vec<_> = figures.iter().map(|figure| content(ctx, stage, node, *figure)).collect();
+
+    let ranked: Vec<_> = ranks(stage, figures).into_iter().zip(&contents).collect();
+    let cells = grid::cells(&ranked, inside, ctx.glyphs.set.choose(DigitSize::Huge, DigitSize::Text));
+    for ((figure, content), cell) in figures.iter().zip(&contents).zip(cells) {
+        draw_figure(ctx, cell, stage, *figure, content);
+    }
+}
+
+fn draw_figure(ctx: &mut RenderContext<'_>, cell: Cell, stage: &Stage, figure: StageFigure, content: &Content) {
+    let theme = ctx.theme;
+    let (head, body) = layout::top(cell.area, 1);
+    if body.is_empty() {
+        return;
+    }
+
+    let label = figure.label(subject(ctx, stage).map_or("", |node| &node.name));
+    let emphasis = subject_of(stage, figure).map_or(Style::new(), |subject| ctx.spot(&subject, Style::new()));
+    // Large digits would be illegible in reverse, so their label points at them.
+    let (label_style, emphasis) = if cell.size == DigitSize::Text { (theme.text, emphasis) } else { (emphasis, Style::new()) };
+    ctx.put_spotted(head, &label, label_style);
+
+    match content {
+        Content::Unknown => _ = ctx.line(body).put("none yet", theme.label),
+        Content::Number(text, style) if cell.size == DigitSize::Text => ctx.put_spotted(body, text, style.bold().patch(emphasis)),
+        Content::Number(text, style) => digits::draw(ctx, body, text, cell.size, *style),
+        Content::Share(text, part) => {
+            let (number, bar) = layout::top(body, cell.size.rows());
+            digits::draw(ctx, number, text, cell.size, theme.bad.patch(emphasis));
+            draw_share(ctx, bar, figure, *part);
+        }
+        Content::Bars(all) => bars::draw(ctx, body, all, bars::step(body.height, all.len())),
+    }
+}
+
+/// A bar that is divided between the adversaries and the honest nodes, with their names at its ends.
+fn draw_share(ctx: &mut RenderContext<'_>, area: Rect, figure: StageFigure, part: u64) {
+    let theme = ctx.theme;
+    let left = format!("{} ", adversaries(ctx));
+    let right = format!(" honest {}", figure.format(WHOLE.saturating_sub(part)));
+    let columns = usize::from(area.width).saturating_sub(width(&left) + width(&right));
+
+    let theirs = bars::filled(ctx, part, WHOLE, columns);
+    let symbol = ctx.glyphs.set.choose(if theme.has_palette { "▆" } else { "░" }, ".");
+    let others = symbol.repeat(columns.saturating_sub(width(&theirs)));
+    ctx.put_spotted(area, &left, theme.bad.bold());
+    ctx.line(area).skip(width(&left)).put(&theirs, theme.bad).put(&others, theme.accent).put(&right, theme.accent);
+}
+
+/// The name of the only adversary, or that of their group.
+fn adversaries<'a>(ctx: &RenderContext<'a>) -> &'a str {
+    let mut all = ctx.snapshot.nodes.iter().filter(|node| node.adversary.is_some());
+    let Some(first) = all.next() else { return "adversaries" };
+    first.group.as_deref().filter(|group| all.all(|node| node.group.as_deref() == Some(group))).unwrap_or("adversaries")
+}
+
+fn content(ctx: &RenderContext<'_>, stage: &Stage, node: Option<&Node>, figure: StageFigure) -> Content {
+    use StageFigure::{AdversaryLinks, AdversaryPower, AdversaryShare};
+
+    if figure == StageFigure::Payment {
+        return node.and_then(|node| last_payment(ctx, node)).unwrap_or(Content::Unknown);
+    }
+    if let Some(&value) = stage.numbers.get(&figure) {
+        return match figure {
+            AdversaryPower | AdversaryShare | AdversaryLinks => Content::Share(figure.format(value), value),
+            _ => Content::Number(figure.format(value), ctx.theme.accent),
+        };
+    }
+
+    let mut all = Vec::new();
+    for (label, value, style) in rows(ctx, stage, node, figure) {
+        all.push(Bar { label, value, text: figure.format(value), style });
+    }
+    if all.is_empty() { Content::Unknown } else { Content::Bars(all) }
+}
+
+fn last_payment(ctx: &RenderContext<'_>, node: &Node) -> Option<Content> {
+    let payment = ctx.snapshot.payments.iter().find(|payment| payment.transfer.to.to_string() == node.id)?;
+    let text = format!("{} {}", format::coins(payment.transfer.amount), payments::state(ctx.snapshot, payment));
+    Some(Content::Number(text, payments::status_style(ctx, &payment.status)))
+}
+
+/// The label, the value and the color of each bar of a figure that has several values.
+fn rows(ctx: &RenderContext<'_>, stage: &Stage, node: Option<&Node>, figure: StageFigure) -> Vec<(String, u64, Style)> {
+    let mut rows = Vec::new();
+    match figure {
+        StageFigure::Hops => {
+            let mut counts = SmallMap::<u8, u64>::new();
+            for hops in ctx.snapshot.nodes.iter().filter_map(|node| ctx.ui.spread.hops(node.index)) {
+                *counts.get_or_default(hops) += 1;
+            }
+            for (hops, count) in counts.into_iter().skip(1) {
+                rows.push((format::plural(hops.into(), "hop", "hops"), count, bars::numbered(ctx, hops.into())));
+            }
+        }
+        StageFigure::Streams => {
+            for stream in 0..stage.streams.len() as u8 {
+                let (name, style) = bars::stream(ctx, stage, stream);
+                let blocks = ctx.snapshot.chain.iter().filter(|block| block.stream == stream && block.place != BlockPlace::Stale);
+                rows.push((name.to_owned(), blocks.count() as u64, style));
+            }
+        }
+        StageFigure::Sources => {
+            for peer in node.iter().flat_map(|node| &node.peers) {
+                rows.push((peer.name.to_string(), peer.received_blocks, ctx.name_style(&peer.name)));
+            }
+        }
+        _ => {
+            for (label, value) in stage.bars.get(&figure).into_iter().flatten() {
+                let are_successes = figure == StageFigure::Attempts && rows.is_empty();
+                rows.push((label.clone(), *value, if are_successes { ctx.theme.bad } else { ctx.theme.accent }));
+            }
+        }
+    }
+    rows
+}
