@@ -32,6 +32,9 @@ pub(super) struct LessonArguments {
     /// Only show the dashboard. The lesson runs it in a child process, so that a signal ends the lesson itself as usual
     #[arg(long, hide = true, requires = "lesson")]
     dashboard: bool,
+    /// What that dashboard shows beside the answer
+    #[arg(long, hide = true, requires = "dashboard", value_name = "TEXT")]
+    prediction: Option<String>,
 }
 
 fn checked_change(text: &str) -> Result<String, String> {
@@ -63,8 +66,9 @@ pub(super) fn run(arguments: &LessonArguments, shutdown: Shutdown) -> Result<Exi
     let lesson = lessons::numbered().nth(number).and_then(|(_, page)| Lesson::parse(page)).ok_or_else(unknown)?;
     let tried: Vec<&str> = arguments.set.iter().flat_map(|change| ["--set", change]).collect();
     // A mistake in a setting is reported before anybody makes a prediction.
-    let runs = lesson.runs(&arguments.set)?;
+    let mut runs = lesson.runs(&arguments.set)?;
     if arguments.dashboard {
+        runs.prediction = arguments.prediction.clone().unwrap_or_default();
         // The runtime's threads handle signals, and this one plays.
         let runtime = start_runtime(1)?;
         let _context = runtime.enter();
@@ -84,7 +88,8 @@ pub(super) fn run(arguments: &LessonArguments, shutdown: Shutdown) -> Result<Exi
         io::stdin().read_line(&mut prediction).map_err(failed)?;
         let theme = arguments.theme.iter().flat_map(|theme| ["--theme".to_owned(), theme.to_string()]);
         let mut program = this_program().map_err(failed)?;
-        program.args(["lesson", &number.to_string(), "--dashboard"]).args(&tried).args(theme).status().map_err(failed)?;
+        program.args(["lesson", &number.to_string(), "--dashboard"]).args(&tried).args(theme);
+        program.arg(format!("--prediction={}", prediction.replace(char::is_control, " ").trim())).status().map_err(failed)?;
     }
     let directory = tempfile::tempdir().map_err(failed)?;
     let changed = lesson.commands.iter().rposition(|command| command.starts_with("cluster "));
@@ -111,6 +116,9 @@ pub(super) fn run(arguments: &LessonArguments, shutdown: Shutdown) -> Result<Exi
         let setting = lesson.setting_to_try().map(shell::quote);
         let command = setting.map(|setting| format!("\n    rumormill lesson {number} --set {setting}\n"));
         write_stdout(&format!("{}\n\n{}\n{}", text(lesson.answer, ""), text(lesson.next, ""), command.unwrap_or_default()));
+    }
+    if let Some(sequel) = runs.sequel {
+        write_stdout(&format!("\nNext lesson: {}\n\n    {}\n", sequel.summary().unwrap_or_default(), sequel.command()));
     }
     Ok(ExitCode::SUCCESS)
 }

@@ -31,6 +31,8 @@ pub(crate) struct FinishedRun {
     /// The lines of [`Report::write_arrivals`], if the plan keeps them.
     pub arrivals: Vec<u8>,
     pub failures: Vec<RunFailure>,
+    /// Why its story has left the script, if it has.
+    pub departure: Option<String>,
     /// All faults that have begun, with fixed times and nodes.
     pub faults: Vec<TimelineEntry>,
     /// The times of those that aren't random.
@@ -101,6 +103,7 @@ pub(crate) fn finish(
         junit_suite: report.junit_suite(&suite_name(preset, preset.seed)),
         arrivals,
         failures: checker.facts().failures.clone(),
+        departure: checker.facts().departure.as_ref().map(ToString::to_string),
         scripted_times: faults.scripted_times(),
         faults: faults.into_timeline(),
     }

@@ -92,6 +92,8 @@ struct Results<'a> {
     /// Runs without a result, because their program was killed.
     killed: u64,
     failed_seeds: Vec<u64>,
+    /// Runs whose story has left its script.
+    departures: u64,
     error: Option<CliError>,
 }
 
@@ -106,6 +108,7 @@ impl<'a> Results<'a> {
             arrivals: None,
             killed: 0,
             failed_seeds: Vec::new(),
+            departures: 0,
             error: None,
         }
     }
@@ -127,6 +130,10 @@ impl<'a> Results<'a> {
         write_stdout(&format!("{line}\n"));
         if run.has_failed && !run.report.drawn.is_empty() && !self.is_json() {
             write_stdout(&format!("  drawn: {}\n", run.report.drawn.join(", ")));
+        }
+        if let Some(departure) = &run.departure {
+            write_stderr(format_args!("warning: with seed {seed}, {departure}"));
+            self.departures += 1;
         }
         self.cluster.protocols.print_warnings();
         // Later errors are usually the same one.
@@ -175,6 +182,9 @@ impl<'a> Results<'a> {
             }
             if let unchecked @ 1.. = runs.reports.iter().filter(|run| run.nothing_checked).count() {
                 write_stderr(format_args!("warning: in {unchecked} of {completed} runs, {NOTHING_CHECKED}"));
+            }
+            if self.departures > 0 {
+                write_stderr(format_args!("warning: in {} of {completed} runs, the story left its script", self.departures));
             }
             self.cluster.reports.write_runs(&runs.reports)?;
         }

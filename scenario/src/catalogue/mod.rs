@@ -19,7 +19,7 @@ use std::time::Duration;
 pub(crate) struct Entry {
     pub unit: Unit,
     /// What it counts, in the singular. A note adds it to the number, so that the sentence is right for one as for several.
-    noun: &'static str,
+    pub noun: &'static str,
     /// What the stage calls it. `{selected}` stands for the name of the selected node.
     pub label: &'static str,
     /// It is usually a round time, which a note spells out.

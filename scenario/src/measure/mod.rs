@@ -7,6 +7,7 @@
 
 mod block_history;
 mod checker;
+mod departure;
 mod final_blocks;
 mod formulas;
 mod histogram;
@@ -28,6 +29,7 @@ mod traversal;
 
 pub use block_history::{Arrival, Block, BlockHistory, Branch, TreeRow};
 pub use checker::ExpectationChecker;
+pub use departure::Departure;
 pub(crate) use formulas::{PlanSettings, Scope, StoryFacts};
 pub use histogram::Histogram;
 pub(crate) use measurement::has_caught_up;

@@ -1,6 +1,5 @@
 //! What is known of a run and its nodes, collected from events.
 
-use super::TipStatus;
 use super::block_history::BlockHistory;
 use super::final_blocks::FinalBlock;
 use super::miners::Miners;
@@ -12,6 +11,7 @@ use super::protocol_verdicts::ProtocolVerdicts;
 use super::series::{ChartPoint, Charts, Series, Spread};
 use super::tallies::{RoundTrips, Tallies};
 use super::traversal::Traversal;
+use super::{Departure, TipStatus};
 use crate::preset::{Moment, Plan};
 use crate::state::model::{RunFailure, Sequence};
 use crate::state::{NodePayments, PaymentCount, ReorgCount};
@@ -145,6 +145,8 @@ pub struct RunFacts {
     pub traversal: Option<Traversal>,
     /// The scenes that the run has reached, with the values of their notes. Known at its end.
     pub story: Vec<Moment>,
+    /// Why the story has left its script, if it has. Known at the end of the run.
+    pub departure: Option<Departure>,
     /// Known at the end of the run.
     pub faults: Vec<PastFault>,
     /// Why the run has failed, in the order in which that was noticed. Known at its end.

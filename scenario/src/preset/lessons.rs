@@ -1,7 +1,7 @@
 //! The lessons in `presets/lessons`. Their pages are the only source of the texts and commands, for `rumormill lesson` and for the
 //! browser page.
 
-use super::{Figure, Preset, PresetError, preset_change};
+use super::{Figure, Preset, PresetError, Sequel, preset_change};
 
 /// A page of the documentation.
 #[derive(Clone, Copy)]
@@ -56,6 +56,7 @@ pub const PAGES: [Page; 10] = *ALL.first_chunk().unwrap();
 /// The parts of a page.
 #[derive(Debug)]
 pub struct Lesson {
+    pub number: usize,
     pub title: &'static str,
     pub speed: &'static str,
     pub introduction: &'static str,
@@ -89,6 +90,9 @@ pub struct LessonRuns {
     pub change: String,
     /// `None` if the user tries other settings, which the lesson doesn't explain.
     pub conclusion: Option<String>,
+    /// What the student expects, for the slide with the answer. Empty until they have said so.
+    pub prediction: String,
+    pub sequel: Option<Sequel>,
 }
 
 impl Lesson {
@@ -112,8 +116,9 @@ impl Lesson {
         let changes = comments.next();
         let first_changes = comments.next();
         let conclusion = comments.next();
-        let title = heading.split_once(": ")?.1;
+        let (number, title) = heading.strip_prefix("# Lesson ")?.split_once(": ")?;
         Some(Self {
+            number: number.parse().ok()?,
             title,
             speed,
             introduction,
@@ -188,6 +193,8 @@ impl Lesson {
             change: if change.is_empty() { format!("seed={}", after.seed) } else { change },
             after,
             conclusion: conclusion.map(|text| text.split_whitespace().collect::<Vec<_>>().join(" ")),
+            prediction: String::new(),
+            sequel: Sequel::of_lesson(self.number),
         })
     }
 

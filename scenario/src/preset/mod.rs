@@ -17,12 +17,14 @@ mod model;
 mod plan;
 mod read;
 pub mod renamed;
+mod sequel;
 
 pub use built_in::{BUILT_IN, DEMOS, SUMMARIES};
 pub use check::{SHARED_TABLES, SharedKey, read_fault, read_param};
 pub use format::schema::schema;
 pub use model::*;
 pub use plan::Plan;
+pub use sequel::Sequel;
 
 use crate::limits::MAX_FILE;
 use crate::values::toml_errors::nearest;

@@ -2,7 +2,7 @@
 
 use crate::preset::lessons::LessonRuns;
 use crate::preset::variable::{UNKNOWN, fill};
-use crate::preset::{Comparison, Moment, Preset, Scene, Stage, StageFigure, StagePanel};
+use crate::preset::{Comparison, Mention, Moment, Preset, Scene, Stage, StageFigure, StagePanel, Subject};
 use crate::state::model::{Abilities, ClockMode, Snapshot, UserCommand};
 use std::sync::Arc;
 
@@ -90,6 +90,7 @@ impl LessonProgress {
                 Part::Answer => 0,
             };
             stage.steps = (earlier + stage.steps.0, earlier + stage.steps.1 + later);
+            stage.sequel.clone_from(&self.runs.sequel);
             if later > 0 {
                 stage.end = None;
             }
@@ -106,19 +107,29 @@ impl LessonProgress {
         let mut snapshot = Snapshot::clone(&self.finished[1]);
         let mut stage = snapshot.stage.as_deref().cloned().unwrap_or_default();
 
-        let shown = stage.panels.iter().flat_map(StagePanel::figures).filter(|figure| figure.is_number());
-        let mut comparison = Comparison { change: self.runs.change.clone(), figures: Vec::new() };
-        for figure in shown {
-            if comparison.figures.iter().all(|(known, _)| *known != figure) {
-                comparison.figures.push((figure, [0, 1].map(|run| self.number(run, figure))));
-            }
+        let template = match &self.runs.conclusion {
+            _ if self.has_left_script => INTERFERED,
+            Some(text) => text,
+            None => OWN_SETTING,
+        };
+        let mut named = Vec::new();
+        let note = fill(template, |name| {
+            let (run, figure) = figure_of(name)?;
+            named.push((run, figure));
+            Some(self.text(run, figure))
+        });
+
+        let mut comparison =
+            Comparison { change: self.runs.change.clone(), figures: Vec::new(), prediction: self.runs.prediction.clone() };
+        for figure in by_importance(&named, &stage.panels) {
+            comparison.figures.push((figure, [0, 1].map(|run| self.number(run, figure))));
         }
 
-        let note = match &self.runs.conclusion {
-            _ if self.has_left_script => INTERFERED.to_owned(),
-            Some(text) => fill(text, |name| self.value(name)),
-            None => OWN_SETTING.to_owned(),
-        };
+        stage.mentions = labels_in(&note, &comparison, &snapshot);
+        for (run, figure) in named {
+            stage.mentions.push(value(&self.text(run, figure)));
+        }
+
         let at = snapshot.clock.elapsed;
         snapshot.story = vec![Moment { at, scene: Scene { note: Some(note), pause: true, ..Scene::default() } }];
         snapshot.unlisted_scenes = 0;
@@ -139,14 +150,58 @@ impl LessonProgress {
         self.finished[run].stage.as_ref()?.numbers.get(&figure).copied()
     }
 
-    /// The text for a name such as `before.stale-rate`.
-    fn value(&self, name: &str) -> Option<String> {
-        let (run, figure) = match name.split_once('.')? {
-            ("before", figure) => (0, figure),
-            ("after", figure) => (1, figure),
-            _ => return None,
-        };
-        let figure: StageFigure = serde_json::from_value(figure.into()).ok()?;
-        Some(self.number(run, figure).map_or_else(|| UNKNOWN.to_owned(), |value| figure.format(value)))
+    fn text(&self, run: usize, figure: StageFigure) -> String {
+        self.number(run, figure).map_or_else(|| UNKNOWN.to_owned(), |value| figure.format(value))
     }
+}
+
+/// The run and the figure for a name such as `before.stale-rate`.
+fn figure_of(name: &str) -> Option<(usize, StageFigure)> {
+    let (run, figure) = match name.split_once('.')? {
+        ("before", figure) => (0, figure),
+        ("after", figure) => (1, figure),
+        _ => return None,
+    };
+    Some((run, serde_json::from_value(figure.into()).ok()?))
+}
+
+/// The figures that the answer names for both runs, the others that it names, and then those of the last panels.
+fn by_importance(named: &[(usize, StageFigure)], panels: &[StagePanel]) -> Vec<StageFigure> {
+    let mut candidates = Vec::new();
+    for &(run, figure) in named {
+        if named.contains(&(1 - run, figure)) {
+            candidates.push(figure);
+        }
+    }
+    candidates.extend(named.iter().map(|(_, figure)| figure));
+    candidates.extend(panels.iter().flat_map(StagePanel::figures));
+
+    let mut figures = Vec::new();
+    for figure in candidates {
+        if figure.is_number() && !figures.contains(&figure) {
+            figures.push(figure);
+        }
+    }
+    figures
+}
+
+/// The names and numbers in the labels of the figures that a note has too: `n29`, `95%`.
+fn labels_in(note: &str, comparison: &Comparison, run: &Snapshot) -> Vec<Mention> {
+    let selected = run.stage.as_ref().and_then(|stage| stage.subject).unwrap_or(0);
+    let name = run.node(selected).map_or("", |node| &node.name);
+
+    let mut mentions = Vec::new();
+    for (figure, _) in &comparison.figures {
+        for word in figure.label(name).split(' ') {
+            let is_subject = word == name || word.starts_with(|character: char| character.is_ascii_digit());
+            if is_subject && note.contains(word) {
+                mentions.push(value(word));
+            }
+        }
+    }
+    mentions
+}
+
+fn value(text: &str) -> Mention {
+    Mention { subject: Subject::Value(text.to_owned()), text: text.to_owned(), label: String::new(), figure: None }
 }

@@ -302,6 +302,7 @@ impl<'a> ScenarioRunner<'a> {
             self.await_traffic();
         }
         self.checker.set_failures(self.failures.announced, self.failures.sequence);
+        self.checker.set_departure(self.story.final_departure(self.backend.elapsed()));
         self.checker.set_story(self.story.scenes);
         self.checker.set_faults(self.faults.history().to_vec());
         (outcome, self.checker, self.faults)

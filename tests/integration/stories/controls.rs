@@ -42,6 +42,48 @@ fn each_key_goes_on_and_back_by_one_step() {
 }
 
 #[test]
+fn note_gives_way_at_once_and_the_screen_offers_to_skip() {
+    let mut presenter = Presenter::of_demo(&three_steps());
+    presenter.press(KeyCode::Right);
+    let screen = presenter.screen(PROJECTOR);
+    assert!(!screen.contains("One.") && screen.contains("again to skip ahead"), "{screen}");
+
+    presenter.press(KeyCode::Right);
+    assert!(presenter.screen(PROJECTOR).contains("Skipping ahead"));
+
+    presenter.hurry();
+    let screen = presenter.screen(PROJECTOR);
+    assert!(screen.contains("Two, with") && !screen.contains("ahead"), "{screen}");
+}
+
+#[test]
+fn ending_offers_the_next_demo() {
+    const OFFER: &str = "Next demo: rumormill cluster majority-attack";
+
+    let mut presenter = Presenter::of_demo(&demo("double-spend", &[]));
+    while !presenter.is_at_end() {
+        assert!(!presenter.screen(PROJECTOR).contains(OFFER));
+        presenter.next();
+    }
+    assert!(presenter.screen(PROJECTOR).contains(OFFER), "{}", presenter.drawing(PROJECTOR));
+
+    presenter.press(KeyCode::Right);
+    let screen = presenter.screen(PROJECTOR);
+    assert!(screen.contains("The story is over") && screen.contains(OFFER), "{screen}");
+}
+
+#[test]
+fn answer_has_the_prediction_and_offers_the_next_lesson() {
+    let mut runs = lesson(8);
+    runs.prediction = "about the same".to_owned();
+    let mut presenter = Presenter::of_lesson(runs);
+    presenter.go_to("pure chance");
+
+    let screen = presenter.screen(PROJECTOR);
+    assert!(screen.contains("You predicted: about the same") && screen.contains("Next lesson: rumormill lesson 9"), "{screen}");
+}
+
+#[test]
 fn notes_of_one_moment_are_separate_steps() {
     let mut presenter = Presenter::of_demo(&three_steps());
     presenter.next();

@@ -81,18 +81,12 @@ fn check_deck(mut presenter: Presenter, subject: &[&str]) -> Vec<Slide> {
     slides
 }
 
-/// Each note that doesn't repeat.
-fn steps(preset: &Preset) -> impl Iterator<Item = &rumormill_scenario::Scene> {
-    let awaited = preset.triggers.iter().filter(|trigger| !trigger.repeat).map(|trigger| &trigger.scene);
-    preset.story.iter().map(|moment| &moment.scene).chain(awaited).filter(|scene| scene.note.is_some())
-}
-
 fn check_demo(name: &str, subject: &[&str]) {
     let preset = demo(name, &[]);
-    assert!(steps(&preset).all(|scene| scene.pause), "a step of {name} doesn't wait");
+    assert!(preset.steps().iter().all(|scene| scene.pause), "a step of {name} doesn't wait");
 
     let slides = check_deck(Presenter::of_demo(&preset), subject);
-    for text in steps(&preset).filter_map(|scene| scene.note.as_ref()) {
+    for text in preset.steps().iter().filter_map(|scene| scene.note.as_ref()) {
         assert!(slides.iter().any(|slide| truth::is_note_of(text, &slide.note)), "{name} never says {text:?}");
     }
 }
@@ -100,7 +94,7 @@ fn check_demo(name: &str, subject: &[&str]) {
 /// It plays both runs, and ends with an answer from their figures.
 fn check_lesson(number: usize, subject: &[&str]) {
     let runs = lesson(number);
-    assert!([&runs.before, &runs.after].into_iter().flat_map(steps).all(|scene| scene.pause), "lesson {number}");
+    assert!([&runs.before, &runs.after].into_iter().flat_map(Preset::steps).all(|scene| scene.pause), "lesson {number}");
     let conclusion = runs.conclusion.clone().unwrap();
 
     let slides = check_deck(Presenter::of_lesson(runs), subject);
@@ -135,7 +129,7 @@ mod demos_play {
 
         double_spend: "double-spend" shows ["→ shop", "→ mallory", "public", "secret", "2 confirmations"];
 
-        majority_attack: "majority-attack" shows ["→ shop", "mallory 60%", "dropped", "reversed"];
+        majority_attack: "majority-attack" shows ["height of mallory", "secret", "6 confirmations"];
 
         selfish_mining: "selfish-mining" shows ["pool 33%", "secret"];
 

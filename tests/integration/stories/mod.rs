@@ -7,6 +7,7 @@ mod presenter;
 mod screens;
 mod subjects;
 mod truth;
+mod what_if;
 
 use rumormill_scenario::preset::lessons::{self, Lesson, LessonRuns};
 use rumormill_scenario::{Preset, preset_change};

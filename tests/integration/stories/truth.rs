@@ -99,6 +99,9 @@ const STATEMENTS: &[Statement] = &[
     ("In a 51% attack", |run| hostile_power(run) >= 50),
     ("Waiting is no defense", |run| hostile_power(run) >= 50 && has_reversal(run)),
     ("that takes luck", |run| hostile_power(run) < 50 && has_reversal(run)),
+    ("that needs no luck", |run| hostile_power(run) >= 49 && has_reversal(run)),
+    ("this is no 51% attack", |run| hostile_power(run) <= 50),
+    ("hasn't taken back a single payment", |run| !has_reversal(run)),
     ("The pool has published its branch", |run| !run.reorgs.is_empty()),
     ("it's eclipsed", |run| has_only_hostile_peers(run) && subject(run).lag <= 1),
     ("all it sees is silence", |run| has_only_hostile_peers(run) && subject(run).lag > 1),
@@ -152,8 +155,6 @@ fn every_statement_is_in_a_demo() {
 #[test]
 fn settings_that_break_a_claim_end_the_story_but_not_the_stage() {
     for (name, change, false_note) in [
-        ("majority-attack", "nodes.group.0.hash_power=20%", "In a 51% attack"),
-        ("double-spend", "nodes.group.0.hash_power=70%", "that takes luck"),
         ("behind-routers", "nodes.hole_punching=false", "from hole punching remain"),
         ("handshake", "links.latency=1s", "they have exchanged handshakes"),
         ("eclipse", "adversary.nodes=n0", "it's eclipsed"),

@@ -204,6 +204,17 @@ impl Screen<'_> {
             return stage::leftovers::draw(ctx, line);
         }
 
+        // A browser page offers it as a link.
+        if let Some(shown) = self.stage
+            && shown.sequel.is_some()
+            && shown.end.is_some()
+            && self.pacing.is_waiting
+            && self.draws_notes
+            && notice.is_none()
+        {
+            return stage::head::draw_sequel(ctx, layout::inset(line), shown);
+        }
+
         let explanation = self.explanation(ctx);
         // The problems of a demo are its subject, and its note explains them.
         let shows_problem = self.problems.is_none() && self.stage.is_none();

@@ -22,6 +22,10 @@ impl<'a> Spotlight<'a> {
         Self { mentions, is_shown: vec![Cell::new(false); mentions.len()] }
     }
 
+    pub(crate) const fn mentions(&self) -> &'a [Mention] {
+        self.mentions
+    }
+
     /// For a panel that decides what to keep in sight.
     pub(crate) fn subjects(&self) -> impl Iterator<Item = &'a Subject> + use<'a> {
         self.mentions.iter().map(|mention| &mention.subject)

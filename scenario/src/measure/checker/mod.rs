@@ -115,6 +115,10 @@ impl ExpectationChecker {
         self.facts.story = story;
     }
 
+    pub(crate) fn set_departure(&mut self, departure: Option<super::Departure>) {
+        self.facts.departure = departure;
+    }
+
     /// Records why the run has failed, and what its protocols did last, when it has ended.
     pub(crate) fn set_failures(&mut self, failures: Vec<RunFailure>, sequence: Option<Sequence>) {
         (self.facts.failures, self.facts.sequence) = (failures, sequence);

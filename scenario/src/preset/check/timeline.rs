@@ -6,9 +6,10 @@ use crate::limits::MAX_MESHED;
 use crate::preset::format::schema::{Variant, fault_schema, keys};
 use crate::preset::model::claim::Claim;
 use crate::preset::model::timeline::TimelineItem;
-use crate::preset::model::variable::{Variable, fill};
+use crate::preset::model::variable::{Variable, doubled_unit, fill};
 use crate::preset::{
-    FaultContext, FaultRate, Moment, Nodes, Objection, RandomFault, Scene, StagePanel, TimedFault, TimelineEntry, Trigger, When,
+    FaultContext, FaultRate, Moment, Nodes, Objection, RandomFault, Scene, StagePanel, Storyline, TimedFault, TimelineEntry,
+    Trigger, When,
 };
 use crate::values::exact;
 use crate::values::toml_errors::{Diagnostic, Span, nearest};
@@ -44,6 +45,7 @@ impl<'d, 'i> Reader<'d, 'i> {
         let items = self.read_list_with_added_nodes("timeline");
         let written = self.split_timeline(items);
         self.check_triggers(&written.triggers);
+        self.check_alternatives(&written.triggers);
         if let Some(nodes) = nodes {
             self.check_faults(&written, nodes, edges);
         }
@@ -70,7 +72,7 @@ impl<'d, 'i> Reader<'d, 'i> {
             | TimelineItem::Once { scene, .. }) = &item;
             table.get_ref().get("stage").into_iter().for_each(|written| self.check_stage(&scene.stage, written));
             let when = if let TimelineItem::When(trigger) = &item { trigger.when } else { When::Time };
-            self.check_claims(&scene.claims, when, table);
+            self.check_claims("if", &scene.claims, when, table);
             let (at, fault, name, scene) = match item {
                 TimelineItem::Random { enabled: false, .. } => continue,
                 TimelineItem::Random { fault, name, scene, .. } => {
@@ -161,6 +163,22 @@ impl<'d, 'i> Reader<'d, 'i> {
         }
     }
 
+    fn check_alternatives(&self, entries: &[(Trigger, &SpannedValue<'_>)]) {
+        let triggers: Vec<_> = entries.iter().map(|(trigger, _)| trigger).collect();
+        for ((trigger, table), storyline) in entries.iter().zip(Storyline::of_each(&triggers)) {
+            self.check_claims("what_if", &trigger.what_if, trigger.when, table);
+            if trigger.is_what_if() && trigger.repeat {
+                let label = "put `repeat` on an entry that comes `after` this one";
+                self.mistake(key_span(table, "repeat"), "an alternative begins only once", label);
+            }
+            // Otherwise the story would decide what happens to the network.
+            if storyline != Storyline::Script && trigger.fault.is_some() {
+                let label = "move it to an entry that neither has `what_if` nor comes `after` one";
+                self.mistake(key_span(table, "fault"), "an alternative cannot have a fault", label);
+            }
+        }
+    }
+
     pub(super) fn check_stage(&self, panels: &[StagePanel], written: &SpannedValue<'_>) {
         for (panel, table) in panels.iter().zip(written.get_ref().as_array().into_iter().flat_map(|list| list.iter())) {
             if matches!(panel, StagePanel::Conversation { node, peer } if node == peer) {
@@ -176,9 +194,9 @@ impl<'d, 'i> Reader<'d, 'i> {
         }
     }
 
-    /// Checks the `if` of an entry that waits for `when`.
-    fn check_claims(&self, claims: &[String], when: When, entry: &SpannedValue<'_>) {
-        for (text, written) in claims.iter().zip(items(Some(entry), "if")) {
+    /// Checks the `if` or the `what_if` of an entry that waits for `when`.
+    fn check_claims(&self, key: &str, claims: &[String], when: When, entry: &SpannedValue<'_>) {
+        for (text, written) in claims.iter().zip(items(Some(entry), key)) {
             let claim = match text.parse::<Claim>() {
                 Ok(claim) => claim,
                 Err(reason) => {
@@ -207,6 +225,11 @@ impl<'d, 'i> Reader<'d, 'i> {
             }
             None
         });
+
+        if let Some((variable, word)) = doubled_unit(text) {
+            let what = format!("`{{{}}}` brings its own noun or unit", variable.name());
+            self.report.add(Diagnostic::new(span.clone(), what).label(format!("remove the {word:?} after it")).warning());
+        }
     }
 
     fn check_timed_faults(&self, entries: &[(TimelineEntry, &SpannedValue<'_>)], context: &FaultContext<'_>) {

@@ -70,6 +70,9 @@ impl CopiedBlock {
 pub struct Comparison {
     /// The settings in which the second run differs from the first.
     pub change: String,
-    /// Each figure with its value before and after the change, where it was measured.
+    /// Each figure with its value before and after the change, where it was measured. The first is the one that the answer is about.
     pub figures: Vec<(StageFigure, [Option<u64>; 2])>,
+    /// What the student has expected, in their own words.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub prediction: String,
 }

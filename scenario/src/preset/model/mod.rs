@@ -18,6 +18,7 @@ pub(crate) mod link_rules;
 mod mention;
 mod network;
 mod stage;
+mod storyline;
 pub(crate) mod strategy;
 pub(super) mod timeline;
 pub(crate) mod traffic;
@@ -39,6 +40,7 @@ pub use file_format::{Chain, Group, LinkRule, Links, Mining, Nat, NetworkProfile
 pub use link_rules::Profile;
 pub use mention::{Mention, Subject};
 pub use stage::{BlockPart, PanelKind, PunchPhase, Stage, StageFigure, StagePanel};
+pub(crate) use storyline::Storyline;
 pub use timeline::{FaultRate, Moment, RandomFault, Scene, TimedFault, TimelineEntry};
 pub use traffic::{Payment, TrafficRate};
 pub use trigger::{Trigger, When};

@@ -3,6 +3,7 @@
 use super::variable::fill;
 use super::{Comparison, CopiedBlock, Fault, HolePunch, Mention, Preset};
 use crate::catalogue::{Measure, Unit};
+use crate::preset::Sequel;
 use crate::values::units::node;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -56,6 +57,9 @@ pub struct Stage {
     /// What the last note names.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub mentions: Vec<Mention>,
+    /// What the end of the story offers.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub sequel: Option<Sequel>,
 }
 
 impl Stage {
@@ -64,13 +68,12 @@ impl Stage {
             return None;
         }
 
-        let timed_notes = || preset.story.iter().filter(|moment| moment.scene.note.is_some());
-        let awaited_notes = preset.triggers.iter().filter(|trigger| trigger.scene.note.is_some() && !trigger.repeat);
         Some(Self {
             panels: preset.stage.clone(),
             main_panel: preset.main_panel,
-            steps: (0, (timed_notes().count() + awaited_notes.count()) as u32),
-            has_introduction: timed_notes().any(|moment| moment.at <= INTRODUCTION),
+            steps: (0, preset.steps().len() as u32),
+            has_introduction: preset.story.iter().any(|moment| moment.scene.note.is_some() && moment.at <= INTRODUCTION),
+            sequel: Sequel::of_demo(&preset.name),
             block_capacity: preset.chain.max_transactions.into(),
             streams: stream_times(preset),
             sides: planned_sides(preset),

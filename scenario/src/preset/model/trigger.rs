@@ -34,6 +34,9 @@ pub struct Trigger {
     /// The entry occurs each time that `when` happens, and not only the first time.
     #[serde(default)]
     pub repeat: bool,
+    /// Makes the entry an alternative to the script. It occurs only if these claims hold, and the story then goes on from it.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub what_if: Vec<String>,
     /// What `after` and `before` of other entries call this one.
     pub name: Option<String>,
     /// The fault.
@@ -50,6 +53,15 @@ impl Trigger {
     /// An entry that only gives a name to a time of the run.
     pub(crate) fn named_time(name: String, at: Duration) -> Self {
         Self { name: Some(name), delay: at, at_least: one(), ..Self::default() }
+    }
+
+    pub(crate) const fn is_what_if(&self) -> bool {
+        !self.what_if.is_empty()
+    }
+
+    /// Whether its `after` names this other entry.
+    pub(crate) fn follows(&self, other: &Self) -> bool {
+        self.after.is_some() && self.after == other.name
     }
 }
 

@@ -1,6 +1,6 @@
 //! The values of a run that notes can name and make claims about.
 
-use crate::catalogue::Measure;
+use crate::catalogue::{Measure, Unit};
 use strum::{EnumString, IntoStaticStr, VariantNames};
 
 /// What a note can name in braces, as in `{depth}`. `docs/reference/presets.md` describes them.
@@ -47,6 +47,25 @@ impl Variable {
         }
     }
 
+    /// Whether a note writes this noun or unit behind its number, or one that means the same.
+    pub(crate) fn comes_with(self, word: &str) -> bool {
+        let (unit, noun) = match self {
+            Self::Measure(measure) => (measure.unit(), measure.entry().noun),
+            Self::Event(EventValue::Branches | EventValue::Lead | EventValue::Depth) => (Unit::Count, "block"),
+            Self::Event(EventValue::Confirmations) => (Unit::Count, "confirmation"),
+            Self::Event(EventValue::Wait) => (Unit::Time, ""),
+            Self::Event(_) => return false,
+        };
+        let words: &[&str] = match unit {
+            Unit::Count if !noun.is_empty() => &[noun],
+            Unit::Share => &["%", "percent"],
+            Unit::Time => &["ms", "s", "millisecond", "second", "minute"],
+            Unit::Bytes | Unit::ByteRate => &["B", "kB", "MB", "byte"],
+            _ => &[],
+        };
+        words.contains(&word) || word.strip_suffix('s').is_some_and(|singular| words.contains(&singular))
+    }
+
     /// Whether an entry can name it, if its event has these values.
     pub(crate) fn is_available(self, of_event: &[EventValue]) -> bool {
         match self {
@@ -64,6 +83,24 @@ pub(crate) fn named_in(text: &str) -> Vec<Variable> {
         None
     });
     variables
+}
+
+/// The first variable that a text follows with the noun or unit that it brings along, and that word.
+pub(crate) fn doubled_unit(text: &str) -> Option<(Variable, &str)> {
+    /// What is likely to stand between a number and its noun.
+    const ADJECTIVES: [&str; 9] = ["more", "new", "stale", "secret", "pending", "honest", "hostile", "open", "other"];
+
+    for part in text.split('{').skip(1) {
+        let Some((name, rest)) = part.split_once('}') else { continue };
+        let Some(variable) = Variable::named(name) else { continue };
+        let Some(next) = rest.split_whitespace().find(|word| !ADJECTIVES.contains(word)) else { continue };
+
+        let word = next.split(['.', ',', ':', ';', '?', '!', ')', '/']).next().unwrap_or_default();
+        if variable.comes_with(word) {
+            return Some((variable, word));
+        }
+    }
+    None
 }
 
 /// In place of a value that is not known.
@@ -102,6 +139,25 @@ mod tests {
     fn no_measure_hides_the_value_of_an_event() {
         for name in EventValue::VARIANTS {
             assert!(matches!(Variable::named(name), Some(Variable::Event(_))), "{name}");
+        }
+    }
+
+    #[test]
+    fn unit_after_a_value_that_has_one_is_found() {
+        for (text, word) in [
+            ("{height} and {stale} blocks.", "blocks"),
+            ("{stale} stale blocks", "blocks"),
+            ("{adversary_power}% of it", "%"),
+            ("in {propagation} ms", "ms"),
+            ("{byte_rate} MB/s", "MB"),
+            ("{depth} block", "block"),
+        ] {
+            assert_eq!(doubled_unit(text).map(|(_, word)| word), Some(word), "{text}");
+        }
+        for text in
+            ["{height} blocks", "{stale}. Blocks", "{stale}, blocks", "{stale} and blocks", "{attacker}'s", "{own} blocks"]
+        {
+            assert_eq!(doubled_unit(text), None, "{text}");
         }
     }
 }

@@ -4,30 +4,29 @@
 //! story and its faults are the same at any speed and on any number of threads. The scene of an entry then queues up until the runner
 //! shows it, so a presenter can hold back scenes but never a fault.
 //!
-//! A note whose claims don't hold ends the story, because later notes build on it. The faults go on.
+//! An entry with `what_if` turns the story to another storyline. A note whose claims don't hold ends it, because later notes build on
+//! that one. The faults go on in both cases.
 
 mod bars;
 mod conditions;
+mod entry;
 mod mentions;
 mod observer;
 mod staging;
 mod values;
 
-use crate::measure::RunFacts;
+use crate::measure::{Departure, RunFacts};
 use crate::preset::claim::Claim;
 use crate::preset::variable::{Variable, named_in};
-use crate::preset::{Mention, Moment, Plan, Scene, Stage, TimedFault, Trigger, When};
+use crate::preset::{Mention, Moment, Plan, Scene, Stage, Storyline, TimedFault, Trigger, When};
 use crate::values::NameTable;
-use conditions::Occurrence;
+use entry::Entry;
 use observer::Observer;
 use rumormill_node::proto::{NodeEvent, Time};
 use staging::Staging;
 use std::collections::VecDeque;
 use std::time::Duration;
 use values::Values;
-
-const CLAIM_FAILED: &str = "This run has left the script: what the next note says isn't true here. The panels stay live.";
-const OVERDUE: &str = "This run has left the script: what the story was waiting for hasn't happened. The panels stay live.";
 
 /// What the story knows of a run.
 #[derive(Clone, Copy)]
@@ -42,25 +41,13 @@ pub(super) struct RunView<'a> {
     pub faults_so_far: usize,
 }
 
-struct Entry {
-    trigger: Trigger,
-    /// From when it can occur; `None` until the entry that it follows has occurred, after its last time, and when it has expired.
-    due: Option<Duration>,
-    has_occurred: bool,
-    /// Whether the entry that it has to precede has occurred.
-    has_expired: bool,
-    /// The events that it waits for, as far as they have happened, oldest first.
-    occurrences: VecDeque<Occurrence>,
-    /// Whether its condition has held since it last occurred. A state has to end before it can occur again.
-    still_holds: bool,
-}
-
 /// An entry that occurs now.
 pub(super) struct Cue {
     pub fault: Option<TimedFault>,
     scene: Scene,
     values: Values,
     role: Role,
+    storyline: Storyline,
     /// It hasn't occurred before.
     is_first: bool,
 }
@@ -98,26 +85,27 @@ pub(super) struct Story {
     /// The scenes so far, each only the first time.
     pub scenes: Vec<Moment>,
     queue: VecDeque<Queued>,
-    has_left_script: bool,
+    /// The one whose notes are told.
+    storyline: Storyline,
+    pub departure: Option<Departure>,
+    /// The time by which the story of a stage should have ended.
+    duration: Duration,
     observer: Observer,
     pub staging: Option<Staging>,
 }
 
 impl Story {
     pub(super) fn new(plan: &Plan) -> Self {
-        let entry = |trigger: &Trigger| {
-            let due = trigger.after.is_none().then_some(trigger.delay);
-            let (trigger, occurrences) = (trigger.clone(), VecDeque::new());
-            Entry { trigger, due, has_occurred: false, has_expired: false, occurrences, still_holds: false }
-        };
         Self {
             timed: plan.story.iter().cloned().collect(),
-            entries: plan.triggers.iter().map(entry).collect(),
+            entries: Entry::all(&plan.triggers),
             headline: plan.headline.clone(),
             shown: String::new(),
             scenes: Vec::new(),
             queue: VecDeque::new(),
-            has_left_script: false,
+            storyline: Storyline::Script,
+            departure: None,
+            duration: plan.default_duration(),
             observer: Observer::new(plan),
             staging: Staging::new(plan),
         }
@@ -131,16 +119,23 @@ impl Story {
 
     /// Notes an event that entries wait for.
     pub(super) fn on_event(&mut self, event: &NodeEvent, run: RunView<'_>) {
-        for entry in self.entries.iter_mut().filter(|entry| entry.due.is_some()) {
-            conditions::note_event(&entry.trigger, &mut entry.occurrences, event, run);
+        for entry in &mut self.entries {
+            entry.on_event(event, run);
         }
     }
 
     /// Whether what it says or does depends on the counters of the nodes. They then have to be read even if nobody watches.
     pub(super) fn needs_readings(&self) -> bool {
-        let triggers = self.entries.iter().map(|entry| &entry.trigger);
-        let mut scenes = triggers.clone().map(|trigger| &trigger.scene).chain(self.timed.iter().map(|moment| &moment.scene));
-        triggers.clone().any(|trigger| trigger.when == When::Waiting) || scenes.any(needs_readings)
+        let mut variables = Vec::new();
+        for moment in &self.timed {
+            variables.extend(variables_of(&moment.scene, &[]));
+        }
+        for Entry { trigger, .. } in &self.entries {
+            variables.extend(variables_of(&trigger.scene, &trigger.what_if));
+        }
+
+        self.entries.iter().any(|entry| entry.trigger.when == When::Waiting)
+            || variables.iter().any(|variable| matches!(variable, Variable::Measure(measure) if measure.entry().needs_readings))
     }
 
     /// The nodes have just reported their counters.
@@ -156,33 +151,80 @@ impl Story {
     /// The next entry that occurs now. The caller begins its fault and then [plays](Self::play) it before asking again, because its note
     /// and the entries after it depend on that fault.
     pub(super) fn next(&mut self, run: RunView<'_>) -> Option<Cue> {
-        let now = run.elapsed;
-        if let Some(Moment { scene, .. }) = self.timed.pop_front_if(|moment| moment.at <= now) {
-            return Some(Cue { fault: None, role: Role::of(&scene, false), scene, values: Values::default(), is_first: true });
+        if let Some((position, values)) = self.next_alternative(run) {
+            self.storyline = Storyline::Alternative(position);
+            return Some(self.cue(position, values, run.elapsed));
         }
 
-        let (entry, values) = self.entries.iter_mut().find_map(|entry| entry.occurs(now, run).map(|values| (entry, values)))?;
+        if let Some(Moment { scene, .. }) = self.timed.pop_front_if(|moment| moment.at <= run.elapsed) {
+            let role = Role::of(&scene, false);
+            return Some(Cue {
+                fault: None,
+                scene,
+                values: Values::default(),
+                role,
+                storyline: Storyline::Script,
+                is_first: true,
+            });
+        }
+
+        for position in 0..self.entries.len() {
+            let entry = &mut self.entries[position];
+            if entry.replaces.is_none()
+                && let Some(values) = entry.occurs(run)
+            {
+                return Some(self.cue(position, values, run.elapsed));
+            }
+        }
+        None
+    }
+
+    /// The entry with `what_if` that occurs now, and its values. It comes before the note that it replaces.
+    fn next_alternative(&mut self, run: RunView<'_>) -> Option<(usize, Values)> {
+        let has_steps_left = self.has_steps_left();
+        for (position, entry) in self.entries.iter_mut().enumerate() {
+            let Some(replaced) = entry.replaces else { continue };
+            if replaced != self.storyline || !has_steps_left {
+                // A story never returns to a storyline.
+                entry.due = None;
+                continue;
+            }
+
+            let selected = entry.trigger.scene.select.unwrap_or(self.observer.selected);
+            if let Some(values) = entry.takes_over(&self.observer.scope(run).with_selected(selected), run) {
+                return Some((position, values));
+            }
+        }
+        None
+    }
+
+    /// Notes that the entry at a position has occurred.
+    fn cue(&mut self, position: usize, values: Values, now: Duration) -> Cue {
+        let entry = &mut self.entries[position];
         let is_first = !std::mem::replace(&mut entry.has_occurred, true);
+        let storyline = entry.storyline;
         let Trigger { name, fault, scene, repeat, .. } = entry.trigger.clone();
+
         if is_first && let Some(name) = name {
             for entry in &mut self.entries {
                 entry.on_other_entry(&name, now);
             }
         }
-        Some(Cue { fault, role: Role::of(&scene, repeat), scene, values, is_first })
+        Cue { fault, role: Role::of(&scene, repeat), scene, values, storyline, is_first }
     }
 
     /// Checks the claims of an entry, and queues its scene with the values of this moment.
-    pub(super) fn play(&mut self, Cue { mut scene, values, role, is_first, .. }: Cue, run: RunView<'_>) {
-        if self.has_left_script {
+    pub(super) fn play(&mut self, Cue { mut scene, values, role, storyline, is_first, .. }: Cue, run: RunView<'_>) {
+        if self.departure.is_some() || storyline != self.storyline {
             return;
         }
 
         self.observer.selected = scene.select.unwrap_or(self.observer.selected);
         let scope = self.observer.scope(run);
         let claims = std::mem::take(&mut scene.claims);
-        if !claims.iter().all(|claim| values.bear_out(claim, &scope, run.names)) {
-            return self.leave_script(CLAIM_FAILED, scene.select, run.elapsed);
+        if let Some(claim) = values.false_claim(&claims, &scope, run.names) {
+            let reason = values.refute(claim, &scope, run.names);
+            return self.leave_script(Departure { at: run.elapsed, reason, note: scene.note }, scene.select);
         }
         if scene == Scene::default() {
             return;
@@ -198,15 +240,51 @@ impl Story {
 
     /// The run goes on beyond its duration, by which the story of a stage should have ended.
     pub(super) fn on_overtime(&mut self, now: Duration) {
-        if self.staging.is_some() && self.has_steps_left() {
-            self.leave_script(OVERDUE, None, now);
+        if let Some(departure) = self.overdue(now) {
+            self.leave_script(departure, None);
         }
     }
 
-    fn leave_script(&mut self, note: &str, select: Option<u32>, now: Duration) {
-        self.has_left_script = true;
-        let scene = Scene { note: Some(note.to_owned()), pause: true, select, ..Scene::default() };
-        self.scenes.push(Moment { at: now, scene: scene.clone() });
+    /// Why the story of a run that ends now hasn't gone by its script. A run that is cut short needn't reach all steps.
+    pub(super) fn final_departure(&self, now: Duration) -> Option<Departure> {
+        if self.departure.is_some() || now < self.duration {
+            return self.departure.clone();
+        }
+        self.overdue(now)
+    }
+
+    /// What the story of a stage still waits for.
+    fn overdue(&self, now: Duration) -> Option<Departure> {
+        if self.staging.is_none() || !self.has_steps_left() {
+            return None;
+        }
+
+        let step = self.entries.iter().find(|entry| entry.storyline == self.storyline && entry.is_awaited_step());
+        let (when, scene) = match step {
+            Some(step) => (self.obstacle(step).trigger.when, &step.trigger.scene),
+            None => (When::Time, &self.timed.iter().find(|moment| moment.scene.note.is_some())?.scene),
+        };
+        let reason = match when {
+            When::Time => "it waits for a time that hasn't come".to_owned(),
+            event => format!("it waits for the event {:?}, which hasn't happened", event.into_str()),
+        };
+        Some(Departure { at: now, reason, note: scene.note.clone() })
+    }
+
+    /// The earliest entry that hasn't occurred, among a step and those that it comes after.
+    fn obstacle<'a>(&'a self, step: &'a Entry) -> &'a Entry {
+        let waits = std::iter::successors(Some(step), |later| {
+            self.entries.iter().find(|entry| later.trigger.follows(&entry.trigger) && !entry.has_occurred)
+        });
+        // A plan that no preset has checked may have a cycle.
+        waits.take(self.entries.len()).last().unwrap_or(step)
+    }
+
+    fn leave_script(&mut self, departure: Departure, select: Option<u32>) {
+        let note = format!("This run has left the script: {}. The panels stay live.", departure.reason);
+        let scene = Scene { note: Some(note), pause: true, select, ..Scene::default() };
+        self.scenes.push(Moment { at: departure.at, scene: scene.clone() });
+        self.departure = Some(departure);
         self.queue.push_back(Queued { scene, role: Role::Departure, mentions: Vec::new() });
     }
 
@@ -223,14 +301,16 @@ impl Story {
 
     /// Whether any note that doesn't repeat is still to come.
     pub(super) fn has_steps_left(&self) -> bool {
-        !self.has_left_script && self.awaited_steps() > 0
+        self.departure.is_none() && self.awaited_steps() > 0
     }
 
     /// The steps that haven't occurred, and still can.
     fn awaited_steps(&self) -> usize {
-        let entries = self.entries.iter().filter(|entry| !entry.has_occurred && !entry.has_expired && !entry.trigger.repeat);
-        let scenes = entries.map(|entry| &entry.trigger.scene).chain(self.timed.iter().map(|moment| &moment.scene));
-        scenes.filter(|scene| scene.note.is_some()).count()
+        let mut steps = self.entries.iter().filter(|entry| entry.storyline == self.storyline && entry.is_awaited_step()).count();
+        if self.storyline == Storyline::Script {
+            steps += self.timed.iter().filter(|moment| moment.scene.note.is_some()).count();
+        }
+        steps
     }
 
     /// The stage with the figures of this moment, if anything on it has changed.
@@ -250,38 +330,11 @@ impl Story {
     }
 }
 
-fn needs_readings(scene: &Scene) -> bool {
+/// What the note and the claims of an entry name.
+fn variables_of(scene: &Scene, what_if: &[String]) -> Vec<Variable> {
     let mut variables = scene.note.as_deref().map(named_in).unwrap_or_default();
-    for claim in scene.claims.iter().filter_map(|claim| claim.parse::<Claim>().ok()) {
+    for claim in scene.claims.iter().chain(what_if).filter_map(|claim| claim.parse::<Claim>().ok()) {
         variables.extend(claim.variables());
     }
-    variables.iter().any(|variable| matches!(variable, Variable::Measure(measure) if measure.entry().needs_readings))
-}
-
-impl Entry {
-    /// The entry with this name has occurred for the first time.
-    fn on_other_entry(&mut self, name: &str, now: Duration) {
-        self.has_expired |= self.trigger.before.as_deref() == Some(name);
-        if self.has_expired {
-            self.due = None;
-        } else if self.trigger.after.as_deref() == Some(name) {
-            self.due = Some(now.saturating_add(self.trigger.delay));
-        }
-    }
-
-    /// The values for its note, if it occurs now.
-    fn occurs(&mut self, now: Duration, run: RunView<'_>) -> Option<Values> {
-        self.due.filter(|due| *due <= now)?;
-        // An event is used up, unlike a state.
-        let event = conditions::take_event(&self.trigger, &mut self.occurrences, run);
-        let is_state = event.is_none();
-        let values = event.or_else(|| conditions::check(&self.trigger, run));
-        if std::mem::replace(&mut self.still_holds, values.is_some() && is_state) {
-            return None;
-        }
-        if values.is_some() && !self.trigger.repeat {
-            self.due = None;
-        }
-        values
-    }
+    variables
 }

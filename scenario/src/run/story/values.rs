@@ -2,7 +2,7 @@
 
 use crate::catalogue::Value;
 use crate::measure::Scope;
-use crate::preset::claim::{Claim, Term};
+use crate::preset::claim::{Claim, NEVER, Term};
 use crate::preset::variable::{EventValue, UNKNOWN, Variable, fill};
 use crate::values::{NameTable, format};
 use rumormill_node::small_map::SmallMap;
@@ -78,8 +78,34 @@ impl Values {
         })
     }
 
-    pub(super) fn bear_out(&self, claim: &str, scope: &Scope<'_>, names: &NameTable) -> bool {
+    /// The first of these claims that doesn't hold.
+    pub(super) fn false_claim<'a>(&self, claims: &'a [String], scope: &Scope<'_>, names: &NameTable) -> Option<&'a str> {
+        claims.iter().map(String::as_str).find(|claim| !self.bear_out(claim, scope, names))
+    }
+
+    fn bear_out(&self, claim: &str, scope: &Scope<'_>, names: &NameTable) -> bool {
         claim.parse().is_ok_and(|claim: Claim| claim.holds(|variable| self.term(variable, scope, names)))
+    }
+
+    /// A false claim, with the values that it has compared: `it needs "stale > 5", but stale is 2 blocks`.
+    pub(super) fn refute(&self, claim: &str, scope: &Scope<'_>, names: &NameTable) -> String {
+        if claim == NEVER {
+            return "a setting has replaced the event that it tells of".to_owned();
+        }
+
+        let mut actual = Vec::new();
+        for variable in claim.parse::<Claim>().iter().flat_map(Claim::variables) {
+            let name = variable.name();
+            actual.push(match self.term(variable, scope, names) {
+                Some(_) => format!("{name} is {}", self.fill(&format!("{{{name}}}"), scope, names)),
+                None => format!("{name} is unknown"),
+            });
+        }
+
+        if actual.is_empty() {
+            return format!("it needs {claim:?}, which never holds");
+        }
+        format!("it needs {claim:?}, but {}", actual.join(" and "))
     }
 
     fn term(&self, variable: Variable, scope: &Scope<'_>, names: &NameTable) -> Option<Term> {

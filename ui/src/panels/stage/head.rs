@@ -6,7 +6,7 @@ use crate::keys::Action;
 use crate::panels::header;
 use crate::state::{Hit, RenderContext};
 use ratatui::layout::Rect;
-use rumormill_scenario::preset::Stage;
+use rumormill_scenario::preset::{Sequel, Stage};
 use rumormill_scenario::values::format;
 use std::time::Duration;
 
@@ -23,11 +23,19 @@ const ROOM_FOR_MARGIN: u16 = 36;
 const BAR: u16 = 3;
 const CORNER: u16 = 12;
 
+/// How a run gets to its next step, once the presenter has gone on.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Approach {
+    Playing,
+    Skipping,
+}
+
 /// How time passes on the screen.
 #[derive(Clone, Copy)]
 pub(crate) struct Pacing {
     /// The picture stands still at a note until somebody goes on.
     pub is_waiting: bool,
+    pub approach: Option<Approach>,
     pub is_autoplaying: bool,
     pub is_frozen: bool,
     /// How far the user has rewound.
@@ -114,28 +122,103 @@ pub(crate) fn note(ctx: &mut RenderContext<'_>, area: Rect, stage: &Stage, pacin
     for row in place.card.rows() {
         ctx.line(row).put(bar, if stage.is_off_script { theme.warn } else { theme.accent });
     }
-    for (row, line) in place.text.rows().zip(&place.lines) {
-        ctx.line(row).put(line, theme.title);
-    }
-    if !pacing.is_waiting
-        && let Some((at, _)) = snapshot.note()
-    {
-        // The picture has moved on since.
-        let time = format!("as of {}", format::minutes(at));
-        ctx.line(place.corner).right(CORNER.into(), &time, theme.label);
+
+    // The reason for leaving the script stays true.
+    let approach = if stage.is_off_script { None } else { pacing.approach };
+    if let Some(approach) = approach {
+        draw_approach(ctx, place.text, stage, approach);
+    } else {
+        for (row, line) in place.text.rows().zip(&place.lines) {
+            draw_line(ctx, row, line);
+        }
+        if !pacing.is_waiting
+            && let Some((at, _)) = snapshot.note()
+        {
+            // The picture has moved on since.
+            let time = format!("as of {}", format::minutes(at));
+            ctx.line(place.corner).right(CORNER.into(), &time, theme.label);
+        }
     }
     if theme.has_palette {
         ctx.highlight_row(place.card);
     }
 
-    if pacing.is_waiting && stage.comparison.is_none() {
-        // No step follows the last one, but the run goes on.
-        let effect = if stage.end.is_some() { "resume" } else { "next" };
+    if let Some(effect) = effect_of_next(stage, pacing) {
         let button = format!(" {} {effect} ", ctx.key_label(Action::NextStep).unwrap_or_default());
         let cells = ctx.line(place.corner).end_at(width(&button)).area_of(|writer| writer.put(&button, theme.tab));
         ctx.hit(cells, Hit::Action(Action::NextStep));
     }
     place.rest
+}
+
+/// The word on the button of a note, if it has one.
+fn effect_of_next(stage: &Stage, pacing: Pacing) -> Option<&'static str> {
+    if stage.comparison.is_some() {
+        None
+    } else if pacing.is_waiting {
+        // No step follows the last one, but the run goes on.
+        Some(if stage.end.is_some() { "resume" } else { "next" })
+    } else {
+        (pacing.approach == Some(Approach::Playing) && !stage.is_over()).then_some("skip")
+    }
+}
+
+/// Writes a line of a note, and underlines what stands out in the picture.
+fn draw_line(ctx: &mut RenderContext<'_>, row: Rect, line: &str) {
+    let theme = ctx.theme;
+    ctx.line(row).put(line, theme.title);
+    for mention in ctx.spotlight.mentions() {
+        for start in places_of(&mention.text, line) {
+            ctx.line(row).skip(width(&line[..start])).put(&mention.text, theme.accent.bold().underlined());
+        }
+    }
+}
+
+/// Where a line has these words, but not as a part of a longer word or number.
+fn places_of(words: &str, line: &str) -> Vec<usize> {
+    let mut places = Vec::new();
+    for (start, _) in line.match_indices(words) {
+        let before = line[..start].rsplit([' ', '(']).next().unwrap_or_default();
+        let after = line[start + words.len()..].split([' ', '\'']).next().unwrap_or_default();
+        if before.is_empty() && after.chars().all(|character| ".,:;?!)".contains(character)) {
+            places.push(start);
+        }
+    }
+    places
+}
+
+/// Takes the place of a note from which the presenter has gone on.
+fn draw_approach(ctx: &mut RenderContext<'_>, area: Rect, stage: &Stage, approach: Approach) {
+    let theme = ctx.theme;
+    let second_row = layout::row(area, 1);
+    if stage.end.is_some() {
+        ctx.line(area).put("The story is over, and the network keeps running.", theme.label);
+        return draw_sequel(ctx, second_row, stage);
+    }
+
+    if approach == Approach::Skipping {
+        ctx.line(area).put("Skipping ahead to the next step.", theme.label);
+    } else {
+        ctx.line(area).put("Playing on to the next step.", theme.label);
+        if let Some(key) = ctx.key_label(Action::NextStep) {
+            ctx.line(second_row).put("Press ", theme.label).put(&key, theme.title).put(" again to skip ahead.", theme.label);
+        }
+    }
+}
+
+/// Offers the demo or the lesson that follows this one.
+pub(crate) fn draw_sequel(ctx: &mut RenderContext<'_>, area: Rect, stage: &Stage) {
+    let Some(sequel) = &stage.sequel else { return };
+    let theme = ctx.theme;
+    let label = if matches!(sequel, Sequel::Demo(_)) { "Next demo: " } else { "Next lesson: " };
+
+    let mut writer = ctx.line(area);
+    writer.put(label, theme.text).put(&sequel.command(), theme.accent.bold());
+    if let Some(summary) = sequel.summary()
+        && GAP + width(summary) <= writer.room()
+    {
+        writer.skip(GAP).put(summary, theme.label);
+    }
 }
 
 /// The lines of a text if they can break between its sentences, which reads best.
@@ -176,5 +259,11 @@ mod tests {
     fn lines_break_between_sentences_if_they_can() {
         let note = "This is the first sentence, which is fairly long. And this is the second one.";
         assert_eq!(NoteLayout::new(note, PAGE, 0).lines[1], "And this is the second one.");
+    }
+
+    #[test]
+    fn only_whole_words_of_a_note_are_underlined() {
+        assert_eq!(places_of("n1", "n12 and n1's peer (n1)."), [8, 19]);
+        assert_eq!(places_of("2", "12, 2.50 or 2,000, and 2."), [23]);
     }
 }

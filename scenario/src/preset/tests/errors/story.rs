@@ -49,6 +49,20 @@ fn mistakes_in_stories() {
             entries(r#"{ at = "1s", note = "N", if = ["winner = attacker"] }"#),
             "there is no value `winner` here | \"winner = attacker\" | it belongs to another `when`",
         ),
+        (
+            entries(r#"{ when = "fork", note = "N", what_if = ["depth = fork"] }"#),
+            "there is no value `depth` here | \"depth = fork\" | it belongs to another `when`",
+        ),
+        (
+            entries(r#"{ when = "fork", note = "N", what_if = ["stale > 5"], repeat = true }"#),
+            "an alternative begins only once | repeat | put `repeat` on an entry that comes `after` this one",
+        ),
+        (
+            entries(
+                r#"{ when = "fork", name = "a", what_if = ["stale > 5"] }, { when = "time", after = "a", fault = { kill = "n1" } }"#,
+            ),
+            "an alternative cannot have a fault | fault | move it to an entry that neither has `what_if` nor comes `after` one",
+        ),
         (entries(r#"{ when = "fork", name = "a", after = "a" }"#), "this entry never occurs | \"a\" | `after` leads back to it"),
         (
             entries(r#"{ at = "1s", stage = [{ panel = "curve", figure = "waits" }] }"#),
@@ -80,4 +94,14 @@ fn mistakes_in_changes_and_payments() {
             "`min_fee` is more than `max_fee` | 2 | `max_fee` is 1.00",
         ),
     ]);
+}
+
+#[test]
+fn doubled_noun_is_accepted_with_a_warning() {
+    let preset = Preset::parse("test", &entries(r#"{ at = "1s", note = "So far, {stale} blocks are stale." }"#)).unwrap();
+    let warnings = preset.warnings.concat();
+    assert!(
+        warnings.contains("`{stale}` brings its own noun or unit") && warnings.contains(r#"remove the "blocks""#),
+        "{warnings}"
+    );
 }

@@ -17,12 +17,12 @@ mod slides;
 
 use crate::input::outcome::Outcome;
 use crate::keys::Action;
-use crate::panels::stage::head::Pacing;
+use crate::panels::stage::head::{Approach, Pacing};
 use crate::state::UiState;
 use crate::state::spread::Spread;
 use moments::Moments;
 use requests::Requests;
-use rumormill_scenario::state::model::{Snapshot, UserCommand};
+use rumormill_scenario::state::model::{ClockMode, Snapshot, UserCommand};
 use slides::{Autoplay, Slides};
 use std::sync::Arc;
 use std::time::Duration;
@@ -36,6 +36,8 @@ pub(crate) struct Playback {
     pending: Option<Arc<Snapshot>>,
     autoplay: Option<Autoplay>,
     requests: Requests,
+    /// The slide from which the presenter has gone on, and how, until the next one is there.
+    leaving: Option<(u32, Approach)>,
 }
 
 impl Playback {
@@ -45,6 +47,7 @@ impl Playback {
 
     /// Keeps the latest snapshot. Returns the one to show now, unless the screen stands still.
     pub(crate) fn receive(&mut self, latest: Arc<Snapshot>) -> Option<Arc<Snapshot>> {
+        self.leaving.take_if(|(slide, _)| *slide != latest.slide);
         self.slides.add(&latest);
         let due = self.moments.add(latest);
         if self.slides.is_in_past() {
@@ -87,7 +90,11 @@ impl Playback {
             Action::Freeze => self.toggle_freeze(),
             // Stops what is on the screen, not the run, which goes on unseen.
             Action::Pause if self.is_rewound() => self.toggle_freeze(),
-            Action::Pause => Outcome::Send(UserCommand::TogglePause),
+            Action::Pause => {
+                // The run then forgets that the next slide was asked for.
+                self.leaving = None;
+                Outcome::Send(UserCommand::TogglePause)
+            }
             Action::Step => Outcome::Send(UserCommand::Step),
             Action::Faster => send_or(self.requests.change_speed(shown, true), "there is no higher speed"),
             Action::Slower => send_or(self.requests.change_speed(shown, false), "there is no lower speed; P pauses"),
@@ -133,6 +140,8 @@ impl Playback {
 
         let shown = &ui.snapshot;
         if shown.controls.pause {
+            let is_second_press = self.leaving.is_some() && shown.clock.mode == ClockMode::Live;
+            self.leaving = Some((shown.slide, if is_second_press { Approach::Skipping } else { Approach::Playing }));
             Outcome::Send(UserCommand::Slide(shown.slide.saturating_add(1)))
         } else if is_at_answer(shown) {
             Outcome::rejected("this is the last step")
@@ -206,9 +215,17 @@ impl Playback {
         self.slides.is_in_past() || !self.is_rewound() && shown.waits_for_reader()
     }
 
+    /// How the run gets to the slide that the presenter has asked for, while the screen follows it there.
+    pub(crate) fn approach(&self, shown: &Snapshot) -> Option<Approach> {
+        let is_live = shown.clock.mode == ClockMode::Live && !self.is_frozen && !self.is_rewound() && !self.slides.is_in_past();
+        let (_, approach) = self.leaving?;
+        is_live.then_some(approach)
+    }
+
     pub(crate) fn pacing(&self, shown: &Snapshot) -> Pacing {
         Pacing {
             is_waiting: self.waits_on_slide(shown),
+            approach: self.approach(shown),
             is_autoplaying: self.is_autoplaying(),
             is_frozen: self.is_frozen,
             age: self.moments.age(),

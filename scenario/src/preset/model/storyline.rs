@@ -1,0 +1,53 @@
+//! The script of a story, and the alternatives that `what_if` adds to it.
+
+use super::{Preset, Scene, Trigger};
+use rumormill_node::small_map::SmallMap;
+
+/// The entries whose notes build on each other. A run tells one storyline at a time.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Storyline {
+    Script,
+    /// The entry with `what_if` at this position among the triggers, and all that come `after` it.
+    Alternative(usize),
+}
+
+impl Storyline {
+    pub(crate) fn of_each(triggers: &[&Trigger]) -> Vec<Self> {
+        let mut storylines = vec![Self::Script; triggers.len()];
+        let mut followers = SmallMap::<&str, Vec<usize>>::new();
+        let mut open = Vec::new();
+        for (position, trigger) in triggers.iter().enumerate() {
+            if trigger.is_what_if() {
+                storylines[position] = Self::Alternative(position);
+                open.push(position);
+            } else if let Some(after) = &trigger.after {
+                followers.get_or_default(after.as_str()).push(position);
+            }
+        }
+
+        while let Some(position) = open.pop() {
+            let Some(name) = triggers[position].name.as_deref() else { continue };
+            for follower in followers.remove(&name).unwrap_or_default() {
+                storylines[follower] = storylines[position];
+                open.push(follower);
+            }
+        }
+        storylines
+    }
+}
+
+impl Preset {
+    /// The scenes that are the steps of its script: those with a note, unless they repeat or belong to an alternative.
+    pub fn steps(&self) -> Vec<&Scene> {
+        let mut scenes: Vec<_> = self.story.iter().map(|moment| &moment.scene).collect();
+        let triggers: Vec<_> = self.triggers.iter().collect();
+        for (trigger, storyline) in triggers.iter().zip(Storyline::of_each(&triggers)) {
+            if storyline == Storyline::Script && !trigger.repeat {
+                scenes.push(&trigger.scene);
+            }
+        }
+
+        scenes.retain(|scene| scene.note.is_some());
+        scenes
+    }
+}
