@@ -15,6 +15,7 @@ pub(crate) mod head;
 pub(crate) mod leftovers;
 mod mempool;
 mod peers;
+mod phrase;
 mod punch;
 mod streams;
 mod tamper;

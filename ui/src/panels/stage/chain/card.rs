@@ -1,14 +1,16 @@
 //! What the large card of a block says.
 
+use super::focus;
 use crate::canvas::layout;
 use crate::canvas::line_writer::width;
 use crate::panels::block_details::put_hash;
 use crate::panels::cards::draw_outline;
+use crate::panels::stage::phrase::Phrase;
 use crate::panels::stage::{bars, named};
 use crate::state::RenderContext;
 use ratatui::layout::{Margin, Rect};
 use ratatui::style::Style;
-use rumormill_scenario::preset::{Stage, StagePanel};
+use rumormill_scenario::preset::{Stage, StagePanel, Subject};
 use rumormill_scenario::state::model::{BlockPlace, ChainBlock, Node, Snapshot, Transfer};
 use rumormill_scenario::values::format;
 
@@ -54,12 +56,15 @@ fn miner<'a>(snapshot: &'a Snapshot, block: &ChainBlock) -> Option<&'a Node> {
     snapshot.nodes.iter().find(|node| node.id == id)
 }
 
+pub(super) fn is_hostile(snapshot: &Snapshot, block: &ChainBlock) -> bool {
+    miner(snapshot, block).is_some_and(|node| node.adversary.is_some())
+}
+
 /// The color of its branch, unless an adversary has mined it.
-pub(super) fn style(ctx: &RenderContext<'_>, stage: &Stage, block: &ChainBlock) -> Style {
-    let is_hostile = miner(ctx.snapshot, block).is_some_and(|node| node.adversary.is_some());
+fn style(ctx: &RenderContext<'_>, stage: &Stage, block: &ChainBlock) -> Style {
     match block.place {
         BlockPlace::Stale => ctx.theme.label,
-        _ if is_hostile => ctx.theme.bad,
+        _ if is_hostile(ctx.snapshot, block) => ctx.theme.bad,
         _ if !stage.streams.is_empty() => bars::stream(ctx, stage, block.stream).1,
         BlockPlace::Branch(number) if ctx.ui.summary.has_fork => ctx.theme.branch(number).1,
         _ => ctx.theme.accent,
@@ -67,72 +72,217 @@ pub(super) fn style(ctx: &RenderContext<'_>, stage: &Stage, block: &ChainBlock) 
     .not_bold()
 }
 
-pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, stage: &Stage, block: &ChainBlock) {
-    let (theme, style, is_stale) = (ctx.theme, style(ctx, stage, block), block.place == BlockPlace::Stale);
-    draw_outline(ctx, area, style, block.is_secret);
-    let title =
-        format!(" {}{} ", if is_stale { format!("{} ", ctx.glyphs.down) } else { String::new() }, format::exact(block.height));
-    ctx.line(layout::inset(area)).put(&title, style.bold());
-    let inside = area.inner(Margin::new(2, 1));
-    let (detail, columns, count) = (Detail::of(stage), usize::from(inside.width), u64::from(block.transactions));
-    if detail == Detail::Hashes {
-        for (row, (label, hash)) in [("parent", block.hashes.1), ("hash", block.hashes.0)].into_iter().enumerate() {
-            let mut writer = ctx.line(layout::row(inside, row));
-            put_hash(writer.left(7, label, theme.label), theme, &hash.to_string(), columns.saturating_sub(7));
+pub(super) fn payment_count(ctx: &RenderContext<'_>, count: u64, columns: u16) -> String {
+    let text = format::plural(count, "payment", "payments");
+    if text.len() <= columns.into() { text } else { format!("{} {}", ctx.glyphs.in_block, format::count(count)) }
+}
+
+pub(super) struct Card<'a> {
+    pub block: &'a ChainBlock,
+    /// Its payments that a dropped branch had before.
+    pub mined_again: u64,
+    /// Whether it shows the named nodes whose tip it is. In a fork, the captions do.
+    pub shows_followers: bool,
+}
+
+impl Card<'_> {
+    pub(super) fn draw(&self, ctx: &mut RenderContext<'_>, area: Rect, stage: &Stage) {
+        let style = style(ctx, stage, self.block);
+        draw_outline(ctx, area, style, self.block.is_secret);
+        self.title(ctx, style.bold()).draw(ctx, layout::row(layout::inset(area), 0));
+
+        let inside = area.inner(Margin::new(2, 1));
+        let detail = Detail::of(stage);
+        if detail == Detail::Hashes {
+            return self.draw_hashes(ctx, inside);
         }
-        ctx.line(layout::row(inside, 2)).put(&format::plural(count, "payment", "payments"), theme.label);
-        return;
+
+        let lines = self.lines(ctx, stage, inside.width);
+        for (row, line) in lines.iter().enumerate() {
+            line.draw(ctx, layout::row(inside, row));
+        }
+
+        // A low card has room for one more line in its outline.
+        if let Some(line) = lines.get(usize::from(inside.height))
+            && line.width() <= inside.width
+        {
+            let outline = layout::bottom(layout::inset(area), 1).1;
+            ctx.line(outline).put(&" ".repeat(usize::from(line.width()) + 2), style);
+            line.draw(ctx, layout::inset(outline));
+        }
+
+        let rest = layout::top(inside, lines.len() as u16).1;
+        match detail {
+            Detail::Work => self.draw_work(ctx, rest, style),
+            Detail::Payments if story_payments(ctx, self.block).is_empty() => self.draw_payments(ctx, rest, style),
+            _ => {}
+        }
     }
-    let region = miner(ctx.snapshot, block).and_then(|node| node.group.as_deref());
-    let mut lines = vec![(block.miner.clone(), style.bold())];
-    let payments = story_payments(ctx, block);
-    match detail {
-        Detail::Work => {
-            lines = vec![(bars::stream(ctx, stage, block.stream).0.to_owned(), style.bold())];
-            lines.push((format!("work {}", format::count(block.difficulty)), theme.label));
-        }
-        Detail::Fees => {
-            let amount =
-                if count >= stage.block_capacity { "full".to_owned() } else { format!("{count}/{}", stage.block_capacity) };
-            let cells = bars::filled(ctx, count, stage.block_capacity, columns.saturating_sub(6));
-            lines.push((format!("{cells} {amount}").trim_start().to_owned(), style));
-            // A large block lists only its first transfers, which have the highest fees.
-            let all = block.transfers.iter().filter(|listed| listed.len() as u64 == count);
-            let lowest = all.flat_map(|all| all.iter()).map(|transfer| transfer.fee).min();
-            lines.extend(lowest.map(|fee| (format!("fees from {}", format::coins(fee)), theme.label)));
-        }
-        _ => {
-            // The region of a miner says more than its name.
-            if let Some(region) = region.filter(|region| is_one_of_several(ctx.snapshot, region)) {
-                lines = vec![(region.to_owned(), if is_stale { style } else { ctx.name_style(&block.miner) }.bold())];
-            }
-            let text = Some(format::plural(count, "payment", "payments")).filter(|text| text.len() <= columns);
-            let text = text.unwrap_or_else(|| format!("{} {}", ctx.glyphs.in_block, format::count(count)));
-            lines.extend((count > 0 && payments.is_empty()).then_some((text, theme.label)));
-        }
+
+    fn is_stale(&self) -> bool {
+        self.block.place == BlockPlace::Stale
     }
-    for (position, transfer) in payments.into_iter().enumerate() {
-        let [from, to] = [&transfer.from, &transfer.to].map(|account| ctx.snapshot.account_name(account));
-        let style = if transfer.from == transfer.to { theme.bad } else { theme.ok }.bold();
-        let style = if is_stale { theme.warn.crossed_out() } else { style };
-        let (fee, arrow) = (format::coins(transfer.fee), ctx.glyphs.arrow);
-        let whole = if detail == Detail::Fees { format!("{from}: fee {fee}") } else { format!("{from} {arrow} {to}") };
-        if width(&whole) <= columns {
-            lines.push((whole, style));
-        } else if detail == Detail::Fees {
-            lines.push((format!("{from}: {fee}"), style));
+
+    fn title(&self, ctx: &RenderContext<'_>, style: Style) -> Phrase {
+        let height = format::exact(self.block.height);
+        if self.is_stale() {
+            return Phrase::new(&format!(" {} {height} ", ctx.glyphs.down), style);
+        }
+        Phrase::default().subject(&format!(" {height} "), Some(Subject::Block(self.block.height)), style)
+    }
+
+    fn draw_hashes(&self, ctx: &mut RenderContext<'_>, area: Rect) {
+        const LABEL: usize = "parent ".len();
+        let theme = ctx.theme;
+        let (own, parent) = self.block.hashes;
+        for (row, (label, hash)) in [("parent", parent), ("hash", own)].into_iter().enumerate() {
+            let mut writer = ctx.line(layout::row(area, row));
+            let columns = usize::from(area.width).saturating_sub(LABEL);
+            put_hash(writer.left(LABEL, label, theme.label), theme, &hash.to_string(), columns);
+        }
+
+        let count = payment_count(ctx, self.block.transactions.into(), area.width);
+        ctx.line(layout::row(area, 2)).put(&count, theme.label);
+    }
+
+    /// The first one is always that of the miner, or of the stream.
+    fn lines(&self, ctx: &RenderContext<'_>, stage: &Stage, columns: u16) -> Vec<Phrase> {
+        let theme = ctx.theme;
+        let block = self.block;
+        let style = style(ctx, stage, block);
+        let detail = Detail::of(stage);
+        let payments = story_payments(ctx, block);
+
+        let mut lines = Vec::new();
+        if detail == Detail::Work {
+            lines.push(Phrase::new(bars::stream(ctx, stage, block.stream).0, style.bold()));
+            lines.push(Phrase::new(&format!("work {}", format::count(block.difficulty)), theme.label));
         } else {
-            // Above the receiver, the name of the miner would read as that of the payer.
-            if position == 0 && detail == Detail::Payments {
-                lines.clear();
-            }
-            lines.extend([(from.to_string(), style), (format!("{arrow} {to}"), style)]);
+            lines.push(self.miner_line(ctx, style, columns));
         }
-        lines.extend((detail == Detail::Payments).then(|| (format::coins(transfer.amount), style)));
+
+        if detail == Detail::Fees {
+            lines.extend(self.fullness(ctx, stage, style, columns));
+        } else if detail == Detail::Payments && block.transactions > 0 && payments.is_empty() {
+            lines.push(Phrase::new(&payment_count(ctx, block.transactions.into(), columns), theme.label));
+        }
+        if self.mined_again > 0 {
+            lines.push(Phrase::new(&format!("{} re-mined", format::count(self.mined_again)), theme.warn));
+        }
+
+        for transfer in payments {
+            let style = if transfer.from == transfer.to { theme.bad } else { theme.ok }.bold();
+            let style = if self.is_stale() { theme.warn.crossed_out() } else { style };
+            lines.extend(match detail {
+                Detail::Fees => fee_lines(ctx, transfer, style, columns),
+                _ => payment_lines(ctx, transfer, style, columns),
+            });
+        }
+
+        if self.shows_followers {
+            for node in focus::nodes(ctx).into_iter().filter(|node| block.tip_of.contains(&node.index)) {
+                let line = Phrase::new("tip of ", theme.label);
+                let line = if usize::from(line.width()) + width(&node.name) <= columns.into() { line } else { Phrase::default() };
+                lines.push(line.subject(&node.name, Some(Subject::Node(node.index)), theme.text));
+            }
+        }
+        lines
     }
-    for (row, (text, style)) in lines.iter().enumerate() {
-        ctx.line(layout::row(inside, row)).put(text, *style);
+
+    fn miner_line(&self, ctx: &RenderContext<'_>, style: Style, columns: u16) -> Phrase {
+        const WORDS: &str = "mined by ";
+        let name = &self.block.miner;
+
+        // The region of a miner says more than its name.
+        let region = miner(ctx.snapshot, self.block).and_then(|node| node.group.as_deref());
+        if let Some(region) = region.filter(|region| is_one_of_several(ctx.snapshot, region)) {
+            return Phrase::new(region, if self.is_stale() { style } else { ctx.name_style(name) }.bold());
+        }
+
+        let is_roomy = usize::from(columns) >= WORDS.len() + width(name).max("mallory".len());
+        Phrase::new(if is_roomy { WORDS } else { "by " }, ctx.theme.label).text(name, style.bold())
     }
+
+    fn fullness(&self, ctx: &RenderContext<'_>, stage: &Stage, style: Style, columns: u16) -> Vec<Phrase> {
+        let count = u64::from(self.block.transactions);
+        let amount = if count >= stage.block_capacity { "full".to_owned() } else { format!("{count}/{}", stage.block_capacity) };
+        let cells = bars::filled(ctx, count, stage.block_capacity, usize::from(columns).saturating_sub(" 99/99".len()));
+        let mut lines = vec![Phrase::new(format!("{cells} {amount}").trim_start(), style)];
+
+        // A large block lists only its first transfers, which have the highest fees.
+        let all = self.block.transfers.iter().filter(|listed| listed.len() as u64 == count);
+        if let Some(lowest) = all.flat_map(|all| all.iter()).map(|transfer| transfer.fee).min() {
+            lines.push(Phrase::new(&format!("fees from {}", format::coins(lowest)), ctx.theme.label));
+        }
+        lines
+    }
+
+    /// A mark for each payment, as far as there is room.
+    fn draw_payments(&self, ctx: &mut RenderContext<'_>, area: Rect, style: Style) {
+        let theme = ctx.theme;
+        let count = self.block.transactions as usize;
+        let is_cut = count > area.area() as usize;
+        let last = area.positions().last();
+        for (number, cell) in area.positions().take(count).enumerate() {
+            let (symbol, style) = if is_cut && Some(cell) == last {
+                (ctx.glyphs.ellipsis, theme.label)
+            } else if self.is_stale() {
+                (ctx.glyphs.set.choose("▫", "o"), theme.warn)
+            } else {
+                (ctx.glyphs.set.choose("▪", "*"), if (number as u64) < self.mined_again { theme.warn } else { style })
+            };
+            ctx.line(Rect::new(cell.x, cell.y, 1, 1)).put(symbol, style);
+        }
+    }
+
+    /// Fills the area from below, by its work beside that of the heaviest recent block.
+    fn draw_work(&self, ctx: &mut RenderContext<'_>, area: Rect, style: Style) {
+        let most = ctx.snapshot.chain.iter().map(|block| block.difficulty).max().unwrap_or(0).max(1);
+        let mut cells = (u128::from(self.block.difficulty) * u128::from(area.area())).div_ceil(most.into()) as usize;
+        for row in area.rows().rev() {
+            let filled = cells.min(row.width.into());
+            let text = ctx.glyphs.set.choose("▆", "#").repeat(filled);
+            ctx.line(row).put(&text, style);
+            cells -= filled;
+        }
+    }
+}
+
+/// Who pays whom, and how much.
+fn payment_lines(ctx: &RenderContext<'_>, transfer: &Transfer, style: Style, columns: u16) -> Vec<Phrase> {
+    let from = ctx.snapshot.account_name(&transfer.from);
+    let to = ctx.snapshot.account_name(&transfer.to);
+    let arrow = format!("{} ", ctx.glyphs.arrow);
+    let receiver = focus::owner(ctx, &transfer.to);
+
+    let mut lines = Vec::new();
+    let mut line = Phrase::default().subject(&from, focus::owner(ctx, &transfer.from), style);
+    if width(&from) + 1 + width(&arrow) + width(&to) <= columns.into() {
+        line = line.text(" ", style);
+    } else {
+        lines.push(std::mem::take(&mut line));
+    }
+    lines.push(line.text(&arrow, style).subject(&to, receiver, style));
+    lines.push(Phrase::default().value(&format::coins(transfer.amount), style));
+    lines
+}
+
+/// What a payer has offered, and how long it has waited if the note tells.
+fn fee_lines(ctx: &RenderContext<'_>, transfer: &Transfer, style: Style, columns: u16) -> Vec<Phrase> {
+    const WORDS: &str = ": fee ";
+    let from = ctx.snapshot.account_name(&transfer.from);
+    let fee = format::coins(transfer.fee);
+    let words = if width(&from) + WORDS.len() + fee.len() <= columns.into() { WORDS } else { ": " };
+    let payer = Phrase::default().subject(&from, focus::owner(ctx, &transfer.from), style);
+    let mut lines = vec![payer.text(words, style).value(&fee, style)];
+
+    if let Some(payment) = ctx.snapshot.payments.iter().find(|payment| payment.transfer == *transfer) {
+        let wait = format::millis(payment.since().saturating_sub(payment.at));
+        if focus::names_value(ctx, &wait) {
+            lines.push(Phrase::new("waited ", style).value(&wait, style));
+        }
+    }
+    lines
 }
 
 /// Whether the picture shows the nodes by their groups, and others than this one mine too.

@@ -1,12 +1,14 @@
 //! The size of the cards, and their places.
 
 use super::card::Detail;
+use super::window::gaps;
 use ratatui::layout::Rect;
 
-/// Columns of the text behind a branch.
-pub(super) const CAPTION: u16 = 13;
 /// The fewest rows of a card: its outline, and one text.
 pub(super) const MIN_ROWS: u16 = 3;
+/// A larger card would be mostly empty.
+const MAX_ROWS: u16 = 12;
+const MAX_COLUMNS: u16 = 26;
 /// Widths of the panel below which cards are narrower still, which is a phone; below which gaps are abbreviated; and from which the lines
 /// between cards are longer.
 const PHONE: u16 = 75;
@@ -21,40 +23,56 @@ pub(super) struct Spacing {
     pub joint: u16,
     /// What stands for blocks that are left out.
     pub gap: u16,
-    /// Zero if branches have no caption.
+    /// The text behind a branch, with a margin. Zero if branches have none.
     pub caption: u16,
-    is_narrow: bool,
+    width: u16,
 }
 
 impl Spacing {
     /// `has_payments` tells whether named nodes may pay each other. The cards are wide before they do, so that they don't jump.
     pub(super) const fn new(detail: Detail, has_payments: bool, width: u16) -> Self {
-        let is_narrow = width < NARROW;
         // Each has room for its longest usual text.
         let card = match detail {
             Detail::Hashes => "parent 000a84d17e".len(),
-            Detail::Fees => "fees from 0.61".len(),
-            Detail::Payments if !has_payments && width >= PHONE => "17 payments".len(),
-            _ if is_narrow => "-> mallory".len(),
-            Detail::Payments => "mallory > mallory".len(),
+            Detail::Fees => "alice: fee 0.61".len(),
             Detail::Work => "work 3.0k".len(),
+            Detail::Payments if !has_payments && width >= PHONE => "17 payments".len(),
+            Detail::Payments if width < NARROW => "-> mallory".len(),
+            Detail::Payments => "mallory > mallory".len(),
+        };
+        let caption = match detail {
+            Detail::Hashes | Detail::Fees => 0,
+            Detail::Payments if width >= PHONE => " 2 confirmations".len(),
+            Detail::Payments | Detail::Work => " B: 100 nodes".len(),
         };
         Self {
             // With its outline and a margin.
             card: card as u16 + 4,
             joint: if width < WIDE { 1 } else { 3 },
-            gap: if is_narrow { "+123 ".len() } else { "123 more ".len() } as u16,
-            caption: if matches!(detail, Detail::Payments | Detail::Work) { CAPTION } else { 0 },
-            is_narrow,
+            gap: if width < NARROW { "+123 ".len() } else { "123 more ".len() } as u16,
+            caption: caption as u16,
+            width,
         }
     }
 
-    pub(super) fn fits(self, cards: usize, gaps: usize, width: u16) -> bool {
-        cards * usize::from(self.card + self.joint) + gaps * usize::from(self.gap) <= width.saturating_sub(self.caption).into()
+    /// The columns for the cards and their joints.
+    fn room(self, gaps: usize) -> usize {
+        usize::from(self.width.saturating_sub(self.caption)).saturating_sub(gaps * usize::from(self.gap))
+    }
+
+    pub(super) fn fits(self, cards: usize, gaps: usize) -> bool {
+        cards * usize::from(self.card + self.joint) <= self.room(gaps)
+    }
+
+    /// Widens the cards until a full row of them fills the panel.
+    fn stretched(self, gaps: usize) -> Self {
+        let room = self.room(gaps) as u16;
+        let cards = (room / (self.card + self.joint)).max(1);
+        Self { card: (room / cards).saturating_sub(self.joint).clamp(self.card, MAX_COLUMNS), ..self }
     }
 
     pub(super) fn more(self, blocks: u64) -> String {
-        if self.is_narrow { format!("+{blocks}") } else { format!("{blocks} more") }
+        if self.width < NARROW { format!("+{blocks}") } else { format!("{blocks} more") }
     }
 }
 
@@ -63,21 +81,33 @@ pub(super) struct Grid<'a> {
     pub area: Rect,
     pub spacing: Spacing,
     /// The rows of a card.
-    pub rows: u16,
-    pub heights: &'a [u64],
-    pub lanes: &'a [usize],
+    rows: u16,
+    heights: &'a [u64],
+    lanes: &'a [usize],
 }
 
-impl Grid<'_> {
+impl<'a> Grid<'a> {
+    /// The cards grow to fill the area.
+    pub(super) fn new(area: Rect, spacing: Spacing, heights: &'a [u64], lanes: &'a [usize]) -> Self {
+        let count = lanes.len().max(1) as u16;
+        let rows = (area.height / count).min(MAX_ROWS);
+        let margin = (area.height - rows * count) / 2;
+        let area = Rect { y: area.y + margin, height: area.height - margin, ..area };
+        Self { area, spacing: spacing.stretched(gaps(heights)), rows, heights, lanes }
+    }
+
+    /// The first row of the cards in a lane; `None` if it has no room.
+    pub(super) fn top(&self, lane: usize) -> Option<u16> {
+        let row = self.lanes.iter().position(|own| *own == lane)?;
+        Some(self.area.y + row as u16 * self.rows)
+    }
+
     /// `None` if the height or the lane has no room. The card may reach beyond the area.
     pub(super) fn card(&self, height: u64, lane: usize) -> Option<Rect> {
         let Spacing { card, joint, gap, .. } = self.spacing;
         let column = self.heights.iter().position(|own| *own == height)?;
-        let gaps = self.heights[..=column].windows(2).filter(|pair| pair[1] - pair[0] > 1).count();
-        let row = self.lanes.iter().position(|own| *own == lane)?;
-
-        let x = self.area.x + joint + column as u16 * (card + joint) + gaps as u16 * gap;
-        Some(Rect::new(x, self.area.y + row as u16 * self.rows, card, self.rows))
+        let x = self.area.x + joint + column as u16 * (card + joint) + gaps(&self.heights[..=column]) as u16 * gap;
+        Some(Rect::new(x, self.top(lane)?, card, self.rows))
     }
 }
 
@@ -86,13 +116,15 @@ mod tests {
     use super::*;
 
     #[test]
-    fn cards_leave_room_for_gaps_and_for_the_caption() {
+    fn cards_fill_the_room_that_gaps_and_the_caption_leave() {
         let spacing = Spacing::new(Detail::Payments, false, 80);
-        assert!(spacing.fits(3, 2, 80) && spacing.fits(4, 0, 80) && !spacing.fits(4, 1, 80));
+        assert!(spacing.fits(3, 2) && spacing.fits(4, 0) && !spacing.fits(4, 1));
 
-        let grid = Grid { area: Rect::new(0, 10, 80, 8), spacing, rows: 4, heights: &[6, 7, 16], lanes: &[0, 2] };
-        assert_eq!(grid.card(7, 0), Some(Rect::new(17, 10, 15, 4)));
-        assert_eq!(grid.card(16, 2), Some(Rect::new(38, 14, 15, 4)));
+        let area = Rect::new(0, 10, 80, 8);
+        let grid = Grid::new(area, spacing, &[6, 7, 16], &[0, 2]);
+        assert_eq!(grid.card(7, 0), Some(Rect::new(20, 10, 18, 4)));
+        assert_eq!(grid.card(16, 2), Some(Rect::new(44, 14, 18, 4)));
         assert_eq!([grid.card(8, 0), grid.card(7, 1)], [None, None]);
+        assert_eq!(Grid::new(area, spacing, &[6], &[0]).card(6, 0), Some(Rect::new(1, 10, 15, 8)));
     }
 }

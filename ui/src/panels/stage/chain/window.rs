@@ -1,18 +1,37 @@
-//! Chooses the heights that get a card. A fork stays in sight: where not all of its blocks fit, those in the middle are left out.
+//! Chooses the blocks that get a card, and their lanes. A fork stays in sight: where not all of its blocks fit, those in the middle are
+//! left out.
 
+use super::ancestors;
+use super::focus::Focus;
 use crate::panels::cards::lanes;
 use rumormill_node::shared_sort::SharedSort;
+use rumormill_node::small_set::SmallSet;
 use rumormill_scenario::state::model::{BlockPlace, ChainBlock};
 use std::cmp::Reverse;
-use std::collections::BTreeSet;
-use std::iter::successors;
 
 /// Heights for which a dropped branch stays in sight.
 const REMEMBERED: u64 = 30;
 
+/// What a window needs to know of a block, beyond its place in the chain.
+#[derive(Clone, Copy, Default)]
+pub(super) struct Role {
+    /// In a fork, it gets a card before the others.
+    pub is_important: bool,
+    pub is_hostile: bool,
+}
+
+/// What a panel has room for.
+pub(super) struct Room<'a> {
+    pub lanes: usize,
+    /// Whether so many cards fit into a row, with so many gaps between them.
+    pub fits: &'a dyn Fn(usize, usize) -> bool,
+}
+
 pub(super) struct Window {
     /// The lane of each block.
     pub lanes: Vec<usize>,
+    /// The lanes that get a row, from the top.
+    pub rows: Vec<usize>,
     /// The height of the last block before the branches that the picture is about.
     pub fork: Option<u64>,
     /// From left to right.
@@ -21,90 +40,239 @@ pub(super) struct Window {
     pub shown: Vec<usize>,
     /// Single stale blocks at these heights that get none, because they would be in the way of a fork.
     pub left_out: usize,
+    /// Lanes that get no row.
+    pub other_branches: usize,
 }
 
 impl Window {
-    /// `fits` tells whether there is room for so many cards, and for so many gaps between them. Blocks of a fork that are
-    /// `important` get a card before the others.
-    pub(super) fn new(
-        blocks: &[ChainBlock],
-        important: impl Fn(&ChainBlock) -> bool,
-        fits: impl Fn(usize, usize) -> bool,
-    ) -> Self {
-        let (lanes, fork) = (lanes::of_branches(blocks), fork(blocks));
-        let (lowest, top) = (blocks.first().map_or(1, |block| block.height), blocks.last().map_or(0, |block| block.height));
-        let is_single = |position: usize| is_single(blocks, &lanes, position);
-        let is_forked = |position: &usize| fork.is_some_and(|fork| blocks[*position].height > fork) && !is_single(*position);
-        let forked: Vec<_> = (0..blocks.len()).filter(is_forked).map(|position| (&blocks[position], lanes[position])).collect();
-        let tip = |lane: usize| forked.iter().rfind(|(_, own)| *own == lane).map(|(block, _)| block.height);
-        let mut important: Vec<_> = forked.iter().map(|(block, _)| *block).filter(|block| important(block)).collect();
-        important.shared_sort_by_key(|block| (block.place == BlockPlace::Stale, Reverse(block.difficulty)));
-        let mut important = important.into_iter().map(|block| block.height);
-        let wanted = ([Some(top), fork.map(|fork| fork + 1), fork, important.next()].into_iter().flatten())
-            .chain((0..3).filter_map(tip))
-            .chain(important)
-            .chain((lowest..=top).rev());
-        let mut heights = BTreeSet::new();
-        for height in wanted.filter(|height| (lowest..=top).contains(height)) {
-            let is_new = heights.insert(height);
-            let gaps = heights.iter().zip(heights.iter().skip(1)).filter(|(left, right)| **right - **left > 1).count();
-            if is_new && heights.len() > 1 && !fits(heights.len(), gaps) {
-                heights.remove(&height);
+    /// `roles` has an entry for each block.
+    pub(super) fn new(blocks: &[ChainBlock], roles: &[Role], focus: &Focus, room: &Room<'_>) -> Self {
+        let mut window = Self {
+            lanes: lanes::of_branches(blocks),
+            rows: Vec::new(),
+            fork: focus.fork.or_else(|| fork(blocks, room)),
+            heights: Vec::new(),
+            shown: Vec::new(),
+            left_out: 0,
+            other_branches: 0,
+        };
+
+        let forked = window.forked(blocks);
+        window.choose_heights(blocks, &window.wanted(blocks, roles, focus, &forked), room);
+        window.choose_blocks(blocks, &forked);
+        window.choose_rows(blocks, room.lanes);
+        window.order_rivals(blocks, roles);
+        window
+    }
+
+    fn begins_branch(&self, block: &ChainBlock) -> bool {
+        self.fork.is_some_and(|fork| block.height == fork + 1)
+    }
+
+    /// The positions of the blocks on the branches of the fork. A single stale block is one of them only if it is the rival.
+    fn forked(&self, blocks: &[ChainBlock]) -> Vec<usize> {
+        let Some(fork) = self.fork else { return Vec::new() };
+        let mut forked = Vec::new();
+        let mut rivals = Vec::new();
+        for (position, block) in blocks.iter().enumerate().filter(|(_, block)| block.height > fork) {
+            if !is_single(blocks, &self.lanes, position) {
+                forked.push(position);
+            } else if self.begins_branch(block) {
+                rivals.push(position);
             }
         }
-        // Beside a fork, such a block would take the place of a caption, or make all cards smaller.
-        let has_room = |position: &usize| !is_single(*position) || forked.iter().all(|(_, lane)| *lane == 0);
-        let (shown, left_out): (Vec<_>, Vec<_>) =
-            (0..blocks.len()).filter(|position| heights.contains(&blocks[*position].height)).partition(has_room);
-        Self { lanes, fork, heights: heights.into_iter().collect(), shown, left_out: left_out.len() }
+
+        if forked.iter().filter(|position| self.begins_branch(&blocks[**position])).count() < 2 {
+            rivals.append(&mut forked);
+            return rivals;
+        }
+        forked
     }
+
+    /// The heights that should get a card, the most urgent first.
+    fn wanted(&self, blocks: &[ChainBlock], roles: &[Role], focus: &Focus, forked: &[usize]) -> Vec<u64> {
+        let mut important: Vec<_> = forked.iter().filter(|it| roles[**it].is_important).map(|it| &blocks[*it]).collect();
+        important.shared_sort_by_key(|block| (block.place == BlockPlace::Stale, Reverse(block.difficulty)));
+
+        let mut wanted = focus.heights.clone();
+        wanted.extend(blocks.last().map(|block| block.height));
+        wanted.extend(self.fork.map(|fork| fork + 1));
+        wanted.extend(important.first().map(|block| block.height));
+        wanted.extend(self.fork);
+        for lane in 0..3 {
+            wanted.extend(forked.iter().rfind(|position| self.lanes[**position] == lane).map(|tip| blocks[*tip].height));
+        }
+        wanted.extend(important.iter().map(|block| block.height));
+        wanted.extend(blocks.iter().rev().map(|block| block.height));
+        wanted
+    }
+
+    fn choose_heights(&mut self, blocks: &[ChainBlock], wanted: &[u64], room: &Room<'_>) {
+        for height in wanted {
+            let Err(column) = self.heights.binary_search(height) else { continue };
+            if blocks.binary_search_by_key(height, |block| block.height).is_err() {
+                continue;
+            }
+
+            self.heights.insert(column, *height);
+            if self.heights.len() > 1 && !(room.fits)(self.heights.len(), gaps(&self.heights)) {
+                self.heights.remove(column);
+            }
+        }
+    }
+
+    fn choose_blocks(&mut self, blocks: &[ChainBlock], forked: &[usize]) {
+        let has_rival = forked.iter().any(|position| self.lanes[*position] > 0);
+        for (position, block) in blocks.iter().enumerate().filter(|(_, block)| self.heights.contains(&block.height)) {
+            // Beside a fork, a single stale block would take the place of a caption, or make all cards smaller.
+            let is_beside = self.fork.is_some_and(|fork| block.height > fork) || self.lanes[position] > 1;
+            if has_rival && is_beside && !forked.contains(&position) && is_single(blocks, &self.lanes, position) {
+                self.left_out += 1;
+            } else {
+                self.shown.push(position);
+            }
+        }
+    }
+
+    /// The main chain comes first, and then the branches of the fork.
+    fn choose_rows(&mut self, blocks: &[ChainBlock], count: usize) {
+        let used: SmallSet<_> = self.shown.iter().map(|position| self.lanes[*position]).collect();
+        let rivals: Vec<_> = self.roots(blocks).into_iter().map(|position| self.lanes[position]).collect();
+
+        let mut rows = Vec::from_iter(used);
+        rows.shared_sort_by_key(|lane| *lane > 0 && !rivals.contains(lane));
+        self.other_branches = rows.len().saturating_sub(count);
+        rows.truncate(count);
+        rows.shared_sort_by_key(|lane| *lane);
+
+        self.shown.retain(|position| rows.contains(&self.lanes[*position]));
+        self.rows = rows;
+    }
+
+    /// The first cards of the branches.
+    fn roots(&self, blocks: &[ChainBlock]) -> Vec<usize> {
+        self.shown.iter().copied().filter(|position| self.begins_branch(&blocks[*position])).collect()
+    }
+
+    /// Puts the branches in the order in which they began, and those of adversaries last. Unlike their rank, that doesn't change when
+    /// one of them wins.
+    fn order_rivals(&mut self, blocks: &[ChainBlock], roles: &[Role]) {
+        let Some(fork) = self.fork else { return };
+        let mut roots = self.roots(blocks);
+        roots.shared_sort_by_key(|position| roles[*position].is_hostile);
+
+        let old: Vec<_> = roots.iter().map(|position| self.lanes[*position]).collect();
+        let mut new = old.clone();
+        new.shared_sort_by_key(|lane| *lane);
+        for (block, lane) in blocks.iter().zip(&mut self.lanes) {
+            if block.height > fork
+                && let Some(rank) = old.iter().position(|own| own == lane)
+            {
+                *lane = new[rank];
+            }
+        }
+    }
+}
+
+/// The places between these heights at which some are left out.
+pub(super) fn gaps(heights: &[u64]) -> usize {
+    heights.windows(2).filter(|pair| pair[1] - pair[0] > 1).count()
 }
 
 /// Whether a block is stale, and the only one of its branch.
 fn is_single(blocks: &[ChainBlock], lanes: &[usize], position: usize) -> bool {
-    let is_next_to = |other: usize| blocks[other].parent == Some(position) || blocks[position].parent == Some(other);
-    blocks[position].place == BlockPlace::Stale
-        && !(0..blocks.len()).any(|other| lanes[other] == lanes[position] && is_next_to(other))
+    if blocks[position].place != BlockPlace::Stale {
+        return false;
+    }
+    let mut same_lane = (0..blocks.len()).filter(|other| lanes[*other] == lanes[position]);
+    !same_lane.any(|other| blocks[other].parent == Some(position) || blocks[position].parent == Some(other))
 }
 
-/// Where the branches that nodes follow part, or else where the last long branch began that they have dropped.
-fn fork(blocks: &[ChainBlock]) -> Option<u64> {
-    let top = blocks.last()?.height;
-    let is_open =
-        |block: &&ChainBlock| matches!(block.place, BlockPlace::Branch(_)) || block.is_secret && block.place != BlockPlace::Stale;
-    let open = blocks.iter().find(is_open).map(|block| block.height.saturating_sub(1));
-    let last_stale = blocks.iter().rfind(|block| block.place == BlockPlace::Stale).map(|block| block.height);
-    let dropped = |tip: &ChainBlock| {
-        let branch =
-            successors(Some(tip), |block| blocks.get(block.parent?)).take_while(|block| block.place == BlockPlace::Stale);
-        let length = branch.count() as u64;
-        // Where blocks often become stale, the newest one matters more than a short branch.
-        (length > 2 || length == 2 && Some(tip.height) == last_stale).then(|| tip.height.saturating_sub(length))
-    };
-    let dropped = blocks.iter().rev().take_while(|block| top - block.height <= REMEMBERED).find_map(dropped);
+/// The stale blocks in a row that end with this one.
+pub(super) fn dropped_length(blocks: &[ChainBlock], tip: usize) -> u64 {
+    ancestors(blocks, tip).take_while(|position| blocks[*position].place == BlockPlace::Stale).count() as u64
+}
+
+/// Where the branches that nodes follow part, or else where the last branch began that they have dropped.
+fn fork(blocks: &[ChainBlock], room: &Room<'_>) -> Option<u64> {
+    let top = blocks.last()?;
+    let open = blocks.iter().find(|block| is_open(block)).map(|block| block.height.saturating_sub(1));
     // Two blocks of one height are soon decided, and would only make the picture jump.
-    let is_lasting = |fork: &u64| top - fork > 1 || blocks.last().is_some_and(|block| block.is_secret);
-    open.filter(is_lasting).or(dropped).or(open)
+    if open.is_some_and(|fork| top.height - fork > 1 || top.is_secret) {
+        return open;
+    }
+
+    let last_stale = blocks.iter().rfind(|block| block.place == BlockPlace::Stale).map(|block| block.height);
+    for (position, tip) in blocks.iter().enumerate().rev().take_while(|(_, block)| top.height - block.height <= REMEMBERED) {
+        // Where blocks often become stale, the newest one matters more than a short branch.
+        let length = dropped_length(blocks, position);
+        if length > 2 || length == 2 && Some(tip.height) == last_stale {
+            return Some(tip.height.saturating_sub(length));
+        }
+    }
+
+    // A race that is decided keeps its rows until it leaves the picture.
+    let race = last_stale.filter(|height| (room.fits)((top.height - height + 1) as usize, 0));
+    open.or_else(|| race.map(|height| height.saturating_sub(1)))
+}
+
+fn is_open(block: &ChainBlock) -> bool {
+    matches!(block.place, BlockPlace::Branch(_)) || block.is_secret && block.place != BlockPlace::Stale
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use BlockPlace::{Branch, Shared, Stale};
+
+    const SIX_CARDS: Room<'_> = Room { lanes: 2, fits: &|cards, _| cards <= 6 };
+
+    /// Two branches after block 1, each with its place and its last height. The first one has begun earlier.
+    fn chain(branches: [(BlockPlace, u64); 2]) -> Vec<ChainBlock> {
+        let mut blocks = vec![ChainBlock { height: 1, place: Shared, ..ChainBlock::default() }];
+        let mut tips = [0, 0];
+        for height in 2..100 {
+            for (tip, (place, last)) in tips.iter_mut().zip(branches) {
+                if height <= last {
+                    blocks.push(ChainBlock { height, parent: Some(*tip), place, ..ChainBlock::default() });
+                    *tip = blocks.len() - 1;
+                }
+            }
+        }
+        blocks
+    }
+
+    fn window(blocks: &[ChainBlock], focus: &Focus) -> Window {
+        let roles: Vec<_> = blocks.iter().map(|block| Role { is_important: block.height == 5, is_hostile: false }).collect();
+        Window::new(blocks, &roles, focus, &SIX_CARDS)
+    }
 
     #[test]
     fn both_ends_of_a_dropped_branch_stay_in_sight() {
-        let block = |height, parent, place| ChainBlock { height, parent, place, ..ChainBlock::default() };
-        let mut blocks = vec![block(1, None, BlockPlace::Shared)];
-        let mut tips = [0, 0];
-        for height in 2..=20 {
-            for (tip, place) in tips.iter_mut().zip([BlockPlace::Shared, BlockPlace::Stale]).take(if height <= 9 { 2 } else { 1 })
-            {
-                blocks.push(block(height, Some(*tip), place));
-                *tip = blocks.len() - 1;
+        let mut blocks = chain([(Shared, 20), (Stale, 9)]);
+        blocks.push(ChainBlock { height: 20, parent: Some(blocks.len() - 2), place: Stale, ..ChainBlock::default() });
+
+        let window = window(&blocks, &Focus::default());
+        assert_eq!((window.fork, window.heights, window.left_out), (Some(1), vec![1, 2, 5, 9, 19, 20], 1));
+    }
+
+    #[test]
+    fn branches_keep_their_rows_when_one_wins() {
+        for length in [2, 4] {
+            for [first, second] in [[Branch(0), Branch(1)], [Branch(1), Branch(0)], [Stale, Shared]] {
+                let lanes = window(&chain([(first, length), (second, length + 1)]), &Focus::default()).lanes;
+                assert_eq!(lanes[..3], [0, 0, 1], "{first:?} and {second:?}");
+                assert_eq!(lanes.last(), Some(&1));
             }
         }
-        blocks.push(block(20, Some(tips[0] - 1), BlockPlace::Stale));
-        let window = Window::new(&blocks, |block| block.height == 5, |cards, _| cards <= 6);
-        assert_eq!((window.fork, window.heights, window.left_out), (Some(1), vec![1, 2, 5, 9, 19, 20], 1));
+    }
+
+    #[test]
+    fn what_a_note_names_is_not_folded_away() {
+        let blocks = chain([(Shared, 60), (Stale, 2)]);
+        assert_eq!(window(&blocks, &Focus::default()).heights, [55, 56, 57, 58, 59, 60]);
+
+        let window = window(&blocks, &Focus { fork: Some(1), heights: vec![30] });
+        assert_eq!((window.heights, window.rows), (vec![1, 2, 5, 30, 59, 60], vec![0, 1]));
     }
 }

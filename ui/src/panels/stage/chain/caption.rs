@@ -1,0 +1,148 @@
+//! The text behind a branch: who follows it, and how long it is.
+
+use super::card::{self, payment_count};
+use super::grid::Grid;
+use super::window::Window;
+use super::{ancestors, focus};
+use crate::canvas::layout;
+use crate::panels::stage::phrase::Phrase;
+use crate::state::{Condition, RenderContext};
+use ratatui::layout::Rect;
+use ratatui::style::Style;
+use rumormill_scenario::preset::{Stage, Subject};
+use rumormill_scenario::state::model::{BlockPlace, ChainBlock, total_blocks, total_work};
+use rumormill_scenario::values::format;
+
+struct Branch<'a> {
+    tip: &'a ChainBlock,
+    /// Those after the fork, the highest first. It has none if its tip is the last common block.
+    blocks: Vec<&'a ChainBlock>,
+}
+
+impl<'a> Branch<'a> {
+    fn new(chain: &'a [ChainBlock], tip: usize, fork: Option<u64>) -> Self {
+        let all = ancestors(chain, tip).map(|position| &chain[position]);
+        let tip = &chain[tip];
+        let blocks = all.take_while(|block| match tip.place {
+            BlockPlace::Stale => block.place == BlockPlace::Stale,
+            _ => fork.is_some_and(|fork| block.height > fork),
+        });
+        Self { tip, blocks: blocks.collect() }
+    }
+
+    fn is_stale(&self) -> bool {
+        self.tip.place == BlockPlace::Stale
+    }
+
+    fn is_followed_by(&self, node: u32) -> bool {
+        self.blocks.iter().chain([&self.tip]).any(|block| block.tip_of.contains(&node))
+    }
+
+    fn name(&self, ctx: &RenderContext<'_>) -> (String, Style) {
+        let theme = ctx.theme;
+        let has_secret = ctx.snapshot.chain.iter().any(|block| block.is_secret && block.place != BlockPlace::Stale);
+        match self.tip.place {
+            BlockPlace::Stale if self.tip.is_secret => ("given up".to_owned(), theme.label),
+            BlockPlace::Stale => (if self.blocks.len() > 1 { "dropped" } else { "stale" }.to_owned(), theme.warn),
+            _ if self.tip.is_secret => ("secret".to_owned(), theme.bad),
+            _ if has_secret => ("public".to_owned(), theme.accent),
+            BlockPlace::Branch(number) => {
+                let (letter, style) = theme.branch(number);
+                // As in the network's legend, a node that is about to switch doesn't count.
+                let counts = ctx.ui.summary.assessment.counts();
+                let Some((_, followers)) = counts.into_iter().find(|(condition, _)| *condition == Condition::Branch(number))
+                else {
+                    return (format!("branch {letter}"), style);
+                };
+                (format!("{letter}: {}", format::plural(followers, "node", "nodes")), style)
+            }
+            BlockPlace::Shared => ("main chain".to_owned(), theme.text),
+        }
+    }
+
+    /// The most important first, because a low card has no room for all.
+    fn lines(&self, ctx: &RenderContext<'_>, stage: &Stage, columns: u16) -> Vec<Phrase> {
+        let (name, style) = self.name(ctx);
+        let style = style.not_bold();
+        let mut lines = vec![Phrase::new(&name, style.bold())];
+
+        let length = focus::length(total_blocks(self.blocks.iter().copied()));
+        if !self.blocks.is_empty() {
+            lines.push(Phrase::default().value(&length, style));
+        }
+        if !stage.streams.is_empty()
+            && let Some(work @ 1..) = total_work(self.blocks.iter().copied())
+        {
+            lines.push(Phrase::new(&format!("work {}", format::count(work)), style));
+        }
+
+        if let Some(lead) = self.lead(ctx).filter(|lead| *lead != length && focus::names_value(ctx, lead)) {
+            lines.push(Phrase::default().value(&lead, style).text(" ahead", style));
+        }
+        if let Some(confirmations) = self.confirmations(ctx) {
+            lines.push(Phrase::default().value(&confirmations, style));
+        }
+        for node in focus::nodes(ctx).into_iter().filter(|node| self.is_followed_by(node.index)) {
+            let name = Phrase::default().subject(&node.name, Some(Subject::Node(node.index)), style);
+            let words = if name.width() <= columns.saturating_sub(" is here".len() as u16) { " is here" } else { "" };
+            lines.push(name.text(words, style));
+        }
+
+        // Those of a single card are on it, and those of a main chain go on without end.
+        let payments = self.blocks.iter().map(|block| u64::from(block.transactions)).sum();
+        let is_complete = self.blocks.iter().all(|block| block.earlier.is_none());
+        let is_at_stake = self.tip.place != BlockPlace::Shared && stage.streams.is_empty();
+        if self.blocks.len() > 1 && payments > 1 && is_complete && is_at_stake {
+            lines.push(Phrase::new(&payment_count(ctx, payments, columns), style));
+        }
+        lines
+    }
+
+    /// How far a secret branch is ahead of the public ones.
+    fn lead(&self, ctx: &RenderContext<'_>) -> Option<String> {
+        if self.is_stale() || !self.tip.is_secret {
+            return None;
+        }
+        let public = ctx.snapshot.chain.iter().rfind(|block| !block.is_secret).map_or(0, |block| block.height);
+        Some(focus::length(self.tip.height.checked_sub(public)?))
+    }
+
+    /// Those that the note names, if a payment on this branch has them.
+    fn confirmations(&self, ctx: &RenderContext<'_>) -> Option<String> {
+        let transfers = self.blocks.iter().flat_map(|block| card::story_payments(ctx, block));
+        for transfer in transfers {
+            let Some(payment) = ctx.snapshot.payments.iter().find(|payment| payment.transfer == *transfer) else { continue };
+            let text = format::plural(ctx.snapshot.confirmations(payment), "confirmation", "confirmations");
+            if self.is_followed_by(payment.node) && focus::names_value(ctx, &text) {
+                return Some(text);
+            }
+        }
+        None
+    }
+}
+
+/// Describes the branch in a lane behind its last card.
+pub(super) fn draw(ctx: &mut RenderContext<'_>, stage: &Stage, window: &Window, grid: &Grid<'_>, lane: usize) {
+    let blocks = &ctx.snapshot.chain;
+    let Some(&last_card) = window.shown.iter().rfind(|position| window.lanes[**position] == lane) else { return };
+    let Some(card) = grid.card(blocks[last_card].height, lane) else { return };
+    let mut area = Rect { x: card.right() + 1, width: grid.area.width, ..card }.intersection(grid.area);
+
+    // On a narrow screen, the end of a branch may have no card.
+    let mut later = (last_card..blocks.len()).filter(|other| window.lanes[*other] == lane);
+    let tip = later.rfind(|other| ancestors(blocks, *other).any(|block| block == last_card)).unwrap_or(last_card);
+    if tip != last_card {
+        let style = ctx.theme.label;
+        let more = grid.spacing.more(blocks[tip].height - blocks[last_card].height);
+        ctx.line(layout::row(area, 1)).skip(1).put(&more, style);
+        area = layout::left(area, grid.spacing.gap - 1).1;
+    }
+
+    let lines = Branch::new(blocks, tip, window.fork).lines(ctx, stage, area.width);
+    let has_margin = lines.iter().all(|line| line.width() < area.width);
+    let area = layout::left(area, has_margin.into()).1;
+    let first_row = usize::from(lines.len() < area.height.into());
+    for (row, line) in lines.iter().enumerate() {
+        line.draw(ctx, layout::row(area, first_row + row));
+    }
+}

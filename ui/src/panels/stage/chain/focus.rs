@@ -1,0 +1,84 @@
+//! What the note is about, in terms of the chain.
+
+use super::card;
+use crate::state::RenderContext;
+use rumormill_scenario::preset::{StageFigure, Subject};
+use rumormill_scenario::state::model::{AccountId, BlockPlace, ChainBlock, Node, Reorg};
+use rumormill_scenario::values::format;
+
+#[derive(Default)]
+pub(super) struct Focus {
+    /// The height of the last block before the branches that the note means.
+    pub fork: Option<u64>,
+    /// They get a card before all others.
+    pub heights: Vec<u64>,
+}
+
+impl Focus {
+    pub(super) fn of_note(ctx: &RenderContext<'_>) -> Self {
+        let blocks = &ctx.snapshot.chain;
+        let mut heights = Vec::new();
+        for subject in ctx.spotlight.subjects() {
+            if let Subject::Block(height) = subject {
+                heights.push(*height);
+            }
+        }
+
+        if let Some(block) = blocks.iter().rfind(|block| has_named_payer(ctx, block)) {
+            heights.push(block.height);
+        }
+        Self { fork: fork(ctx), heights }
+    }
+}
+
+/// That of a reorg whose node and depth the note names, or of the last stale block if it counts those.
+fn fork(ctx: &RenderContext<'_>) -> Option<u64> {
+    let blocks = &ctx.snapshot.chain;
+    if let Some(reorg) = ctx.snapshot.reorgs.iter().find(|reorg| names_reorg(ctx, reorg)) {
+        return Some(reorg.fork);
+    }
+
+    let counts_stale = [StageFigure::Stale, StageFigure::StaleRate].map(Subject::Figure).iter().any(|it| ctx.spotlight.names(it));
+    if !counts_stale {
+        return None;
+    }
+    let last = blocks.iter().rposition(|block| block.place == BlockPlace::Stale)?;
+    Some(blocks[last].height.saturating_sub(super::window::dropped_length(blocks, last)))
+}
+
+fn names_reorg(ctx: &RenderContext<'_>, reorg: &Reorg) -> bool {
+    let lowest = ctx.snapshot.chain.first().map_or(0, |block| block.height);
+    reorg.fork + 1 >= lowest
+        && names_value(ctx, &length(reorg.deepest))
+        && reorg.nodes.iter().any(|node| ctx.spotlight.names(&Subject::Node(*node)))
+}
+
+fn has_named_payer(ctx: &RenderContext<'_>, block: &ChainBlock) -> bool {
+    card::story_payments(ctx, block).iter().any(|transfer| owner(ctx, &transfer.from).is_some())
+}
+
+/// The node of an account, if the note names it.
+pub(super) fn owner(ctx: &RenderContext<'_>, account: &AccountId) -> Option<Subject> {
+    let node = nodes(ctx).into_iter().find(|node| node.id == account.to_string())?;
+    Some(Subject::Node(node.index))
+}
+
+/// The nodes that the note names.
+pub(super) fn nodes<'a>(ctx: &RenderContext<'a>) -> Vec<&'a Node> {
+    let mut nodes = Vec::new();
+    for subject in ctx.spotlight.subjects() {
+        if let Subject::Node(index) = subject {
+            nodes.extend(ctx.snapshot.node(*index));
+        }
+    }
+    nodes
+}
+
+pub(super) fn names_value(ctx: &RenderContext<'_>, text: &str) -> bool {
+    ctx.spotlight.names(&Subject::Value(text.to_owned()))
+}
+
+/// A number of blocks, written as in a note.
+pub(super) fn length(blocks: u64) -> String {
+    format::plural(blocks, "block", "blocks")
+}
