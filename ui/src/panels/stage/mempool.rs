@@ -1,26 +1,32 @@
 //! The pending payments as columns, the highest fee first: those that a miner has selected for the next block, and then the others.
 
+use super::phrase::Phrase;
 use super::{frame, named};
 use crate::canvas::layout;
 use crate::canvas::line_writer::{EIGHTHS, width};
 use crate::state::RenderContext;
 use ratatui::layout::Rect;
+use ratatui::style::Style;
 use rumormill_node::shared_sort::SharedSort;
 use rumormill_node::small_map::SmallMap;
 use rumormill_node::small_set::SmallSet;
-use rumormill_scenario::preset::Stage;
-use rumormill_scenario::state::model::{AccountId, Snapshot, Transfer};
+use rumormill_scenario::preset::{Stage, Subject};
+use rumormill_scenario::state::model::{AccountId, PaymentStatus, Snapshot, Transfer};
 use rumormill_scenario::values::format;
 use std::cmp::Reverse;
 
 /// Columns of the line behind the next block, with its margins.
 const DIVIDER: u16 = 2;
 /// The most columns from one payment to the next.
-const MAX_STEP: usize = 2;
+const MAX_STEP: usize = 10;
+/// Columns between two entries of the legend.
+const GAP: u16 = 2;
 
 /// The listed payments that wait, in the order of their columns.
 struct Queue {
     transfers: Vec<Transfer>,
+    /// For each of them, whether it was in a block that has been dropped.
+    is_returned: Vec<bool>,
     /// How many of them the next block has; `None` if no miner has told, as in old recordings.
     selected: Option<usize>,
     /// The lowest nonce of each sender among those that aren't selected, or fill the block.
@@ -45,6 +51,7 @@ impl Queue {
         }
         Self {
             transfers: waiting.iter().map(|payment| payment.transfer).collect(),
+            is_returned: waiting.iter().map(|payment| payment.status == PaymentStatus::Returned).collect(),
             selected: snapshot.next_block.is_some().then_some(count),
             first_nonces,
         }
@@ -68,9 +75,24 @@ struct Columns {
 impl Columns {
     /// The offset of a payment in the plot. Payments share a column if there are more than the plot has.
     fn x(&self, position: usize) -> u16 {
-        let room = usize::from(self.plot.width.saturating_sub(DIVIDER));
-        let own = if self.count > room { position * room / self.count } else { position * (room / self.count).min(MAX_STEP) };
-        own as u16 + if position >= self.in_block { DIVIDER } else { 0 }
+        self.offset(position) + if position >= self.in_block { DIVIDER } else { 0 }
+    }
+
+    fn room(&self) -> usize {
+        usize::from(self.plot.width.saturating_sub(DIVIDER)).min(self.count * MAX_STEP)
+    }
+
+    /// The same without the divider.
+    fn offset(&self, position: usize) -> u16 {
+        (position * self.room() / self.count) as u16
+    }
+
+    /// The columns of a payment. Where there is room for gaps, all are equally wide.
+    fn width(&self, position: usize) -> u16 {
+        match self.room() / self.count {
+            step @ 2.. => step as u16 - 1,
+            _ => (self.offset(position + 1) - self.offset(position)).max(1),
+        }
     }
 
     /// The offset of the line behind the next block; `None` if all payments are in it.
@@ -84,8 +106,8 @@ impl Columns {
     }
 
     /// Rows count from the bottom.
-    fn cell(&self, x: u16, row: u16) -> Rect {
-        Rect::new(self.plot.x + x, self.plot.bottom().saturating_sub(row + 1), 1, 1).intersection(self.plot)
+    fn cells(&self, x: u16, row: u16, width: u16) -> Rect {
+        Rect::new(self.plot.x + x, self.plot.bottom().saturating_sub(row + 1), width, 1).intersection(self.plot)
     }
 }
 
@@ -108,62 +130,107 @@ pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, stage: &Stage) {
     let columns = Columns { plot, count, in_block: queue.selected.unwrap_or(count), highest_fee };
 
     draw_columns(ctx, &queue, &columns);
-    draw_legend(ctx, head, &queue, &columns);
+    draw_legend(ctx, head, &queue, &columns, stage.block_capacity);
     draw_fees(ctx, axis, &queue, &columns);
     draw_names(ctx, &queue, &columns);
 }
 
-fn shade(ctx: &RenderContext<'_>) -> &'static str {
+fn held_back_symbol(ctx: &RenderContext<'_>) -> &'static str {
     ctx.glyphs.set.choose("▒", "+")
+}
+
+fn returned_symbol(ctx: &RenderContext<'_>) -> &'static str {
+    ctx.glyphs.set.choose("▚", "%")
 }
 
 fn draw_columns(ctx: &mut RenderContext<'_>, queue: &Queue, columns: &Columns) {
     let theme = ctx.theme;
     let set = ctx.glyphs.set;
     for (position, transfer) in queue.transfers.iter().enumerate() {
+        let is_returned = queue.is_returned[position];
         let style = match named(ctx, &transfer.from) {
             Some(_) => theme.ok,
+            None if is_returned => theme.warn,
             None if position < columns.in_block => theme.accent,
             None => theme.link,
         };
+
         let height = columns.eighths(transfer.fee);
+        let width = columns.width(position);
         for row in 0..height.div_ceil(8) {
-            let solid = set.choose(EIGHTHS[usize::from((height - 8 * row).min(8)) - 1], "#");
-            let symbol = if queue.is_held_back(transfer) { shade(ctx) } else { solid };
-            ctx.line(columns.cell(columns.x(position), row)).put(symbol, style);
+            let symbol = if is_returned {
+                returned_symbol(ctx)
+            } else if queue.is_held_back(transfer) {
+                held_back_symbol(ctx)
+            } else {
+                set.choose(EIGHTHS[usize::from((height - 8 * row).min(8)) - 1], "#")
+            };
+            ctx.line(columns.cells(columns.x(position), row, width)).put(&symbol.repeat(width.into()), style);
         }
     }
 
     if let Some(x) = columns.divider() {
         for row in 0..columns.plot.height {
-            ctx.line(columns.cell(x, row)).put(set.choose("╎", ":"), theme.label);
+            ctx.line(columns.cells(x, row, 1)).put(set.choose("╎", ":"), theme.label);
         }
     }
 }
 
-fn draw_legend(ctx: &mut RenderContext<'_>, row: Rect, queue: &Queue, columns: &Columns) {
+fn draw_legend(ctx: &mut RenderContext<'_>, row: Rect, queue: &Queue, columns: &Columns, block_capacity: u64) {
     let theme = ctx.theme;
-    let held_back = format!("  {} behind an earlier one from its payer", shade(ctx));
-    let mut writer = ctx.line(row);
-    if queue.selected.is_some_and(|count| count > 0) {
-        writer.put("next block", theme.accent).skip(2);
+    let mut entries = Vec::new();
+
+    let returned = queue.is_returned.iter().filter(|is_returned| **is_returned).count() as u64;
+    if returned > 0 {
+        let text = format!("{} {} from dropped blocks", returned_symbol(ctx), format::exact(returned));
+        entries.push((0, Phrase::new(&text, theme.warn.bold())));
+    } else if queue.selected.is_some_and(|count| count > 0) {
+        entries.push((0, next_block_entry(ctx, block_capacity, theme.accent)));
     }
     if let Some(x) = columns.divider() {
-        writer.column(usize::from(x + DIVIDER)).put("have to wait", theme.label);
+        entries.push((x + DIVIDER, Phrase::new("have to wait", theme.label)));
     }
-    if queue.transfers.iter().any(|transfer| queue.is_held_back(transfer)) && writer.room() >= width(&held_back) {
-        writer.put(&held_back, theme.label);
+    if queue.transfers.iter().zip(&queue.is_returned).any(|(transfer, is_returned)| !is_returned && queue.is_held_back(transfer))
+    {
+        let text = format!("{} behind an earlier one from its payer", held_back_symbol(ctx));
+        entries.push((0, Phrase::new(&text, theme.label)));
+    }
+
+    let mut used = 0;
+    for (least_x, entry) in entries {
+        let x = used.max(least_x);
+        if x + entry.width() <= row.width {
+            entry.draw(ctx, layout::left(row, x).1);
+            used = x + entry.width() + GAP;
+        }
     }
 }
 
-/// The fees of the first payment, of the last one in the block, and of the last of all.
+/// With the size of a block, if the note names it.
+fn next_block_entry(ctx: &RenderContext<'_>, block_capacity: u64, style: Style) -> Phrase {
+    let entry = Phrase::new("next block", style);
+    let size = format::plural(block_capacity, "payment", "payments");
+    if !ctx.spotlight.names(&Subject::Value(size.clone())) {
+        return entry;
+    }
+    entry.text(": room for ", style).value(&size, style)
+}
+
+/// The fee below each column. Where they are too narrow: below the first, the last one in the block, and the last of all.
 fn draw_fees(ctx: &mut RenderContext<'_>, row: Rect, queue: &Queue, columns: &Columns) {
+    let positions = if usize::from(columns.width(0)) >= "0.01".len() {
+        (0..columns.count).collect()
+    } else {
+        vec![0, columns.in_block.saturating_sub(1), columns.count - 1]
+    };
+
     let style = ctx.theme.label;
     let mut writer = ctx.line(row);
     let mut used = 0;
-    for position in [0, columns.in_block.saturating_sub(1), columns.count - 1] {
+    for position in positions {
         let text = format::coins(queue.transfers[position].fee);
-        let start = (usize::from(columns.x(position)) + 1).saturating_sub(width(&text));
+        let x = columns.x(position);
+        let start = usize::from(x + columns.width(position)).saturating_sub(width(&text)).min(x.into());
         if start >= used {
             writer.column(start).put(&text, style);
             used = start + width(&text) + 1;
@@ -173,22 +240,38 @@ fn draw_fees(ctx: &mut RenderContext<'_>, row: Rect, queue: &Queue, columns: &Co
 
 /// Points out the payments of named nodes: above a low column, and beside a high one.
 fn draw_names(ctx: &mut RenderContext<'_>, queue: &Queue, columns: &Columns) {
-    let style = ctx.theme.ok;
-    let [down, left] = ctx.glyphs.set.choose(["↓", "←"], ["v", "<"]);
+    let style = ctx.theme.ok.bold();
+    let [down, left] = ctx.glyphs.set.choose(["↓", "← "], ["v", "< "]);
     let plot = columns.plot;
+    let mut taken: Vec<Rect> = Vec::new();
     for (position, transfer) in queue.transfers.iter().enumerate() {
-        let Some(node) = named(ctx, &transfer.from) else { continue };
-        let x = columns.x(position);
+        let Some(payer) = named(ctx, &transfer.from) else { continue };
+        let mut x = columns.x(position);
         let above = columns.eighths(transfer.fee).div_ceil(8);
-        let text = format!("{} {}", node.name, format::coins(transfer.fee));
+        let is_low = above + 2 <= plot.height;
 
-        let (x, row, text) = if above + 2 <= plot.height {
-            ctx.line(columns.cell(x, above)).put(down, style);
-            (x.min(plot.width.saturating_sub(width(&text) as u16)), above + 1, text)
+        let mut label = Phrase::new(if is_low { "" } else { left }, style);
+        label = label.subject(&payer.name, Some(Subject::Node(payer.index)), style);
+        if let Some(receiver) = named(ctx, &transfer.to) {
+            label = label.text(" pays ", style).subject(&receiver.name, Some(Subject::Node(receiver.index)), style);
+        }
+        label = label.text(", fee ", style).value(&format::coins(transfer.fee), style);
+
+        let mut rows: Vec<u16> = (above + 1..plot.height).collect();
+        if is_low {
+            ctx.line(columns.cells(x, above, 1)).put(down, style);
         } else {
-            (x + 1, plot.height.saturating_sub(1), format!("{left} {text}"))
-        };
-        ctx.line(Rect { width: plot.width.saturating_sub(x), ..columns.cell(x, row) }).put(&text, style.bold());
+            x += columns.width(position);
+            rows = (0..plot.height).rev().collect();
+        }
+
+        // A label moves to another row instead of covering an earlier one.
+        let x = x.min(plot.width.saturating_sub(label.width()));
+        let mut places = rows.into_iter().map(|row| columns.cells(x, row, label.width()));
+        if let Some(place) = places.find(|place| taken.iter().all(|other| !other.intersects(*place))) {
+            label.draw(ctx, place);
+            taken.push(place);
+        }
     }
 }
 
@@ -203,14 +286,16 @@ mod tests {
     #[test]
     fn divider_separates_the_next_block_from_the_rest() {
         let few = columns(15, 10);
-        assert_eq!((few.x(9), few.divider(), few.x(10)), (18, Some(20), 22));
+        assert_eq!((few.x(9), few.divider(), few.x(10)), (24, Some(26), 28));
         assert_eq!(columns(10, 10).divider(), None);
     }
 
     #[test]
-    fn any_number_of_payments_stays_within_the_plot() {
+    fn payments_fill_the_plot_and_stay_within_it() {
         for count in 1..200 {
-            assert!(columns(count, count / 2).x(count - 1) < 42, "{count}");
+            let columns = columns(count, count / 2);
+            let right = columns.x(count - 1) + columns.width(count - 1);
+            assert!(right <= 42 && (count < 4 || right >= 40), "{count} end at {right}");
         }
     }
 

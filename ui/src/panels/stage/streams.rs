@@ -1,5 +1,6 @@
 //! The recent blocks of the main chain along a time axis, in a row for each stream. A block with more work is larger.
 
+use super::phrase::Phrase;
 use super::{bars, frame};
 use crate::canvas::layout;
 use crate::state::RenderContext;
@@ -13,9 +14,9 @@ use std::ops::RangeInclusive;
 use std::time::Duration;
 
 /// Columns of the text beside a row.
-const LABEL: u16 = 24;
-/// The rows of a stream: two for its text, and up to two more for larger blocks and a gap.
-const LANE_ROWS: RangeInclusive<u16> = 2..=5;
+const LABEL: u16 = 27;
+/// The fewest rows of a stream, which its text needs. With more, the last one is a gap.
+const LANE_ROWS: u16 = 2;
 /// The columns by which a block is wider than those of the next faster stream.
 const GROWTH: u16 = 2;
 
@@ -30,7 +31,7 @@ struct Lanes {
 
 impl Lanes {
     fn new(area: Rect, count: u16, time: RangeInclusive<Duration>) -> Self {
-        let rows = (area.height.saturating_sub(1) / count.max(1)).clamp(*LANE_ROWS.start(), *LANE_ROWS.end());
+        let rows = (area.height.saturating_sub(1) / count.max(1)).max(LANE_ROWS);
         let (all, below) = layout::top(area, rows * count);
         let (labels, tracks) = layout::left(all, LABEL);
         Self { labels, tracks, axis: layout::left(layout::row(below, 0), LABEL).1, count, rows, time }
@@ -38,8 +39,17 @@ impl Lanes {
 
     /// The part of an area that belongs to the stream with this rank, the slowest first.
     fn lane(&self, area: Rect, rank: u16) -> Rect {
-        let gap = u16::from(self.rows > *LANE_ROWS.start());
+        let gap = u16::from(self.rows > LANE_ROWS);
         layout::top(layout::top(area, rank * self.rows).1, self.rows - gap).0
+    }
+
+    /// What the slowest and the fastest stream are good for.
+    const fn purpose(&self, rank: u16) -> Option<&'static str> {
+        match rank {
+            0 => Some("hard to replace"),
+            _ if rank + 1 == self.count => Some("quick to confirm"),
+            _ => None,
+        }
     }
 
     /// The cells of a block.
@@ -47,7 +57,7 @@ impl Lanes {
         let lane = self.lane(self.tracks, rank);
         let faster_streams = self.count - 1 - rank;
         let columns = 1 + GROWTH * faster_streams;
-        let rows = if faster_streams == 0 { 1 } else { lane.height };
+        let rows = (lane.height * (faster_streams + 1)).div_ceil(self.count);
 
         let length = self.time.end().saturating_sub(*self.time.start()).max(Duration::from_millis(1));
         let share = at.saturating_sub(*self.time.start()).div_duration_f64(length).min(1.0);
@@ -70,15 +80,25 @@ pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, stage: &Stage) {
     let mut streams: Vec<(u8, Duration)> = (0..).zip(stage.streams.iter().copied()).collect();
     streams.shared_sort_by_key(|(_, block_time)| Reverse(*block_time));
 
+    let all_work = blocks.iter().map(|block| block.difficulty).fold(0, u64::saturating_add);
     for (rank, (stream, block_time)) in (0..).zip(streams) {
         let (name, style) = bars::stream(ctx, stage, stream);
         let own: Vec<_> = blocks.iter().filter(|block| block.stream == stream).collect();
 
-        let label = lanes.lane(lanes.labels, rank);
-        let work =
-            own.last().map_or_else(|| "none lately".to_owned(), |block| format!("work {} each", format::exact(block.difficulty)));
-        ctx.line(label).put(name, style.bold()).put(&format!(": every {}", format_duration(block_time)), theme.text);
-        ctx.line(layout::row(label, 1)).put(&work, theme.label);
+        let work = own.iter().map(|block| block.difficulty).fold(0, u64::saturating_add);
+        let count = format::plural(own.len() as u64, "block", "blocks");
+        let mut lines =
+            vec![Phrase::new(name, style.bold()).text(&format!(": every {}", format_duration(block_time)), theme.text)];
+        if let Some(last) = own.last() {
+            lines.push(Phrase::new(&format!("{count}, {}% of work", format::percent(work, all_work)), theme.text));
+            lines.push(Phrase::new(&format!("work {} each", format::exact(last.difficulty)), theme.label));
+        } else {
+            lines.push(Phrase::new("none lately", theme.label));
+        }
+        lines.extend(lanes.purpose(rank).map(|purpose| Phrase::new(purpose, style)));
+        for (row, line) in lines.iter().enumerate() {
+            line.draw(ctx, layout::row(lanes.lane(lanes.labels, rank), row));
+        }
 
         for block in own {
             let cells = lanes.block(rank, block.at);
@@ -94,6 +114,9 @@ pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, stage: &Stage) {
         }
     }
 
+    let count = Phrase::default().value(&stage.streams.len().to_string(), theme.label).text(" streams", theme.label);
+    count.draw(ctx, Rect { x: lanes.labels.x, width: lanes.labels.width, ..lanes.axis });
+
     let end = format::minutes(now);
     ctx.line(lanes.axis).put(&format::minutes(start), theme.label).end_at(end.len()).put(&end, theme.label);
 }
@@ -108,9 +131,10 @@ mod tests {
         let lanes = Lanes::new(Rect::new(0, 0, 74, 13), 3, start..=end);
         assert_eq!(
             [0, 1, 2].map(|rank| lanes.block(rank, start)),
-            [Rect::new(24, 0, 5, 3), Rect::new(24, 4, 3, 3), Rect::new(24, 8, 1, 1)]
+            [Rect::new(27, 0, 5, 3), Rect::new(27, 4, 3, 2), Rect::new(27, 8, 1, 1)]
         );
         assert_eq!([0, 1, 2].map(|rank| lanes.block(rank, end).right()), [74; 3]);
         assert_eq!(lanes.axis.y, 12);
+        assert_eq!(Lanes::new(Rect::new(0, 0, 74, 31), 3, start..=end).axis.y, 30);
     }
 }
