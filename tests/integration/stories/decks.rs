@@ -125,7 +125,7 @@ mod demos_play {
     decks! {
         check_demo;
 
-        partition_heal: "partition-heal" shows ["main chain", "dropped"];
+        partition_heal: "partition-heal" shows ["main chain", "dropped", "from dropped blocks"];
 
         double_spend: "double-spend" shows ["→ shop", "→ mallory", "public", "secret", "2 confirmations"];
 
@@ -133,7 +133,7 @@ mod demos_play {
 
         selfish_mining: "selfish-mining" shows ["pool 33%", "secret"];
 
-        fee_market: "fee-market" shows ["have to wait", "alice 0.01", "bob: fee 2.00", "full"];
+        fee_market: "fee-market" shows ["have to wait", "alice pays shop, fee 0.01", "bob pays shop, fee 2.00"];
 
         world: "world" shows ["europe", "stale blocks"];
 
@@ -163,7 +163,7 @@ mod lessons_play {
 
         latency: 2 shows ["stale blocks"];
 
-        block_time: 3 shows ["share of stale blocks"];
+        block_time: 3 shows ["share of stale blocks", "✗", "main chain"];
 
         announce_or_push: 4 shows ["a payment reaches 95% in", "bytes sent"];
 
