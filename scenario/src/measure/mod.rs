@@ -44,7 +44,7 @@ pub use resources::{LoadMeter, SpeedMeter, resident_memory};
 pub use run_facts::{PastFault, PlannedTransfers, RunFacts, Traffic};
 pub use series::{Charts, Diagram, Spread};
 pub(crate) use statistics::student_t;
-pub use statistics::{Sample, may_be_chance, may_be_chance_in_pairs};
+pub use statistics::{Sample, chance_in_pairs, may_be_chance, may_be_chance_in_pairs};
 pub use tallies::{RoundTrips, Tallies};
 pub use tip_status::TipStatus;
 pub use traversal::Traversal;

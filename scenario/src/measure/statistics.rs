@@ -61,10 +61,35 @@ impl FromIterator<f64> for Sample {
 /// The paired t-test at a level of 5 %: whether chance explains the differences within pairs of values, such as those of runs with the
 /// same seed. `None` with less than two pairs.
 pub fn may_be_chance_in_pairs(pairs: &[(f64, f64)]) -> Option<bool> {
+    chance_in_pairs(pairs).map(|chance| chance >= 0.05)
+}
+
+/// The p-value of the paired t-test: how often chance gives differences that are at least as large, from 0 to 1. `None` with less than
+/// two pairs.
+pub fn chance_in_pairs(pairs: &[(f64, f64)]) -> Option<f64> {
     let (scale, rounding) = scale_and_rounding(pairs.iter().flat_map(|(first, second)| [*first, *second]));
     let differences: Sample = pairs.iter().map(|(first, second)| first / scale - second / scale).collect();
     let variance = (differences.squares / differences.freedom()? + 2.0 * rounding) / f64::from(differences.count);
-    Some(differences.mean.abs() <= student_t(differences.freedom()?) * variance.sqrt())
+    let t = differences.mean.abs() / variance.sqrt();
+    // Equal pairs give 0 / 0.
+    Some(if t.is_nan() { 1.0 } else { student_tails(t, differences.count - 1) })
+}
+
+/// The probability that Student's distribution is further from zero than `t` (Abramowitz and Stegun, 26.7.3 and 26.7.4).
+fn student_tails(t: f64, freedom: u32) -> f64 {
+    let angle = (t / f64::from(freedom).sqrt()).atan();
+    let (sine, cosine) = angle.sin_cos();
+    let is_odd = freedom % 2 == 1;
+
+    let mut sum = 0.0;
+    let mut term = if is_odd { cosine } else { 1.0 };
+    for power in (freedom % 2..freedom - 1).step_by(2) {
+        sum += term;
+        term *= cosine * cosine * f64::from(power + 1) / f64::from(power + 2);
+    }
+
+    let within = if is_odd { (angle + sine * sum) * std::f64::consts::FRAC_2_PI } else { sine * sum };
+    (1.0 - within).max(0.0)
 }
 
 /// What to divide values by, so that their squares are finite, and the variance that each then has from being a whole number.
@@ -151,6 +176,17 @@ mod tests {
         let closer: Vec<_> = pairs.iter().map(|(first, second)| (*first, second - 0.8)).collect();
         assert_eq!((may_be_chance_in_pairs(&closer), may_be_chance_in_pairs(&pairs[..1])), (Some(true), None));
         assert_eq!(may_be_chance_in_pairs(&[(0.0, 1.0), (5.0, 6.0)]), Some(true), "a third run may have another count");
+    }
+
+    #[test]
+    fn chance_agrees_with_the_quantiles() {
+        for freedom in 1..200 {
+            let chance = student_tails(student_t(freedom.into()), freedom);
+            assert!((chance - 0.05).abs() < 1e-4, "{freedom}: {chance}");
+        }
+        let pairs: Vec<_> = SLEEP[0].into_iter().zip(SLEEP[1]).collect();
+        assert!((chance_in_pairs(&pairs).unwrap() - 0.002_833).abs() < 1e-6);
+        assert_eq!([[(0.5, 0.5); 3], [(0.25, 0.5); 3]].map(|pairs| may_be_chance_in_pairs(&pairs)), [Some(true), Some(false)]);
     }
 
     #[test]
