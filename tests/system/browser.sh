@@ -11,12 +11,13 @@ browser=(chromium --headless --disable-gpu --user-data-dir="$work/profile" --vir
 for part in "Propagation of blocks" "The path of a block" "<path" "<circle"; do
     grep -q "$part" "$work/report.txt" || fail "the report has no $part"
 done
+grep -q '<p id="verdict"><span class="[a-z]*">[^<]*</span>The run ' "$work/report.txt" || fail "the report does not open with its verdict"
 
 # The diagram of a failed protocol.
 (cd "$work" && "$rumormill" protocol new raft --from raft >/dev/null)
 "$rumormill" cluster "$work/raft.toml" --protocol "python3 $work/raft.py" --set params.bug=1 --seed 7 --headless --report "$work/failed.html" >/dev/null || true
 "${browser[@]}" --dump-dom "file://$work/failed.html" >"$work/failed.txt" 2>/dev/null
-for part in 'class="arrow message"' 'class="chip evidence"' 'class="across failure-row"'; do
+for part in 'class="arrow message"' 'class="chip evidence"' 'class="across failure-row"' '</span>The run failed: '; do
     grep -q "$part" "$work/failed.txt" || fail "the report of a failed run has no $part"
 done
 
@@ -36,10 +37,11 @@ json.dump(report, open(sys.argv[2], "w"))
 PYTHON
 "$rumormill" compare "$work/run.json" --html "$work/compare.html" >/dev/null
 "${browser[@]}" --dump-dom "file://$work/compare.html" >"$work/report.txt" 2>/dev/null
-for part in "A. 0 s: All is well" "B. 30 s: &lt;img" 'class="fault"' 'class="heading"' "times slower than real" "Branch 1"; do
+for part in "A. 0 s</span><span>All is well" "B. 30 s</span><span>&lt;img" 'class="fault"' 'class="heading"' "times slower than real" "Branch 1"; do
     grep -q "$part" "$work/report.txt" || fail "the report has no $part"
 done
 ! grep -q "<img\|>attacked" "$work/report.txt" || fail "a text became a part of the page"
+[[ $(grep -o '<h2>[^<]*\|<p id="verdict">' "$work/report.txt") == "<h2>What happened"* ]] || fail "a demo does not begin with its story"
 
 # The report of a class, in which no block has reached anybody.
 python3 - "$work/run.json" "$work/class.json" <<'PYTHON'
@@ -47,6 +49,7 @@ import json, sys
 report = json.load(open(sys.argv[1]))
 report["ranking"] = [{"name": "alice", "place": 1, "blocks": 1, "share": 1.0, "coins": "50.00"}]
 report["series"]["propagation"] = [[0, 0]]
+report["headings"] = []
 json.dump(report, open(sys.argv[2], "w"))
 PYTHON
 "$rumormill" compare "$work/class.json" --html "$work/class.html" >/dev/null

@@ -52,9 +52,9 @@ const withCode = (text) => text.split("`").map((part, index) => index % 2 ? elem
 /** The faults as a list, under the headings of the times in which they began. */
 function showCourse() {
   const mostFaults = 200;
-  const parts = courses.filter(({ faults }) => faults).flatMap(({ name, headings, faults }) => {
+  const parts = courses.filter(({ headings, faults }) => faults || headings.length > 0).flatMap(({ name, headings, faults }) => {
     const rows = (from, to) => {
-      const begun = faults.filter(({ at_ms }) => from <= at_ms && at_ms < to);
+      const begun = (faults ?? []).filter(({ at_ms }) => from <= at_ms && at_ms < to);
       const more = begun.length > mostFaults ? [element("p", {}, `${begun.length - mostFaults} more faults are left out.`)] : [];
       return begun.length === 0 ? [] : [grid(["No.", "From", "To", "Fault"], begun.slice(0, mostFaults).map((fault) => [
         fault.number ? `#${fault.number}` : "–", moment(fault.at_ms),
@@ -65,12 +65,16 @@ function showCourse() {
     const first = headings[0]?.at_ms ?? Infinity;
     return [
       ...(name ? [element("h3", {}, name)] : []),
-      ...(faults.length === 0 ? [element("p", {}, "No faults.")] : rows(-1, first)),
+      ...(faults?.length === 0 && headings.length === 0 ? [element("p", {}, "No faults.")] : rows(-1, first)),
       ...headings.flatMap(({ at_ms, text }, index) => [
-        element("h3", {}, `${letter(index)}. ${moment(at_ms)}: `, ...withCode(text)), ...rows(at_ms, headings[index + 1]?.at_ms ?? Infinity)]),
+        element("p", { class: "note" },
+          element("span", { class: "when" }, `${letter(index)}. ${moment(at_ms)}`), element("span", {}, ...withCode(text))),
+        ...rows(at_ms, headings[index + 1]?.at_ms ?? Infinity)]),
     ];
   });
   if (parts.length > 0) {
-    section("What happened", "Faults of the preset, and those that the user injected.", ...parts).classList.add("wide");
+    const about = courses.some(({ headings }) => headings.length > 0) ?
+      "The story of the run. Its letters mark the same moments in the charts." : "Faults of the preset, and those that the user injected.";
+    section("What happened", about, ...parts).classList.add("wide");
   }
 }

@@ -7,8 +7,13 @@ use serde_json::{Value, json};
 
 /// The page that draws reports, and its scripts.
 const PAGE: &str = include_str!("page.html");
-const SCRIPTS: &str =
-    concat!(include_str!("course.js"), include_str!("spread.js"), include_str!("block_tree.js"), include_str!("sequence.js"));
+const SCRIPTS: &str = concat!(
+    include_str!("course.js"),
+    include_str!("spread.js"),
+    include_str!("block_tree.js"),
+    include_str!("sequence.js"),
+    include_str!("verdict.js")
+);
 /// Lists that the page does not show. In a large network, they are most of a report.
 const NOT_ON_PAGE: [&str; 2] = ["links", "heights"];
 
