@@ -42,7 +42,7 @@ pub(super) struct SweepArguments {
     /// File for the results, with one row per run. Runs that it already contains are skipped
     #[arg(long, value_name = "FILE", default_value = "runs.csv")]
     out: PathBuf,
-    /// Write an HTML report with curves: the mean of each figure with its 95% confidence interval
+    /// Write an HTML report that says what the varied keys changed, with a chart for each figure that moved
     #[arg(long, value_name = "FILE")]
     report: Option<PathBuf>,
     #[command(flatten)]

@@ -62,6 +62,9 @@ pub(crate) const THIS_VERSION: &str = env!("CARGO_PKG_VERSION");
 /// The verdict of a run that ended because of a mistake in the program.
 pub(crate) const CRASHED: &str = "crashed";
 
+/// A figure without a column: 1 for a run that has failed, and 0 for any other.
+pub(super) const FAILURE_RATE: &str = "failure_rate";
+
 /// A part of a study: the runs whose number has this remainder.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Shard {
@@ -106,7 +109,7 @@ pub(crate) struct Study {
     pub seeds: Seeds,
     /// Names of all columns of the results.
     pub columns: Vec<String>,
-    /// Names of the columns with measured figures.
+    /// Names of the columns with measured figures, and [`FAILURE_RATE`].
     pub figures: Vec<String>,
     /// The settings by their values, as [`Vary::identity`] spells them.
     keys: HashMap<Vec<String>, usize>,
@@ -130,7 +133,7 @@ impl Study {
             drawn: base.draws.drawn().to_vec(),
             ..RunReport::default()
         };
-        let figures = report_columns(&report.figures).collect();
+        let figures = report_columns(&report.figures).chain([FAILURE_RATE.to_owned()]).collect();
         let mut others: Vec<_> = [VERSION, HASH].map(str::to_owned).into_iter().chain(report_columns(&report)).collect();
         sort_columns(&mut others);
         for (index, Vary { key, .. }) in vary.iter().enumerate() {
@@ -272,6 +275,25 @@ impl Study {
         self.positions(setting).into_iter().zip(&self.vary).map(|(position, vary)| vary.values[position].clone()).collect()
     }
 
+    /// For each combination of the other keys, the settings with the values of this one, in their [order](Vary::order).
+    pub(super) fn lines(&self, key: usize) -> Vec<Vec<usize>> {
+        let order = self.vary[key].order();
+        let stride: usize = self.vary[key + 1..].iter().map(|vary| vary.values.len()).product();
+        let starts = (0..self.settings.len()).filter(|setting| (setting / stride).is_multiple_of(order.len()));
+        starts.map(|start| order.iter().map(|position| start + position * stride).collect()).collect()
+    }
+
+    /// What tells the line of a setting from the other lines of a key: `links.loss = 5%, relay.fan_out = 3`.
+    pub(super) fn other_values(&self, key: usize, setting: usize) -> String {
+        let mut pairs = Vec::new();
+        for (index, vary) in self.vary.iter().enumerate() {
+            if index != key && vary.values.len() > 1 {
+                pairs.push(format!("{} = {}", vary.key, self.settings[setting].values[index]));
+            }
+        }
+        pairs.join(", ")
+    }
+
     /// The cells of the varied keys.
     fn key_cells(&self, setting: usize) -> Vec<String> {
         let cells = |(position, vary): (usize, &Vary)| {
@@ -304,8 +326,13 @@ impl Study {
         run / self.seed_count()
     }
 
+    /// The position of a run's seed among all seeds.
+    pub(super) fn seed_position(&self, run: usize) -> usize {
+        run % self.seed_count()
+    }
+
     pub(crate) fn seed(&self, run: usize) -> u64 {
-        self.seeds.all()[run % self.seed_count()]
+        self.seeds.all()[self.seed_position(run)]
     }
 
     /// The preset of a run, with its seed and what that draws.

@@ -1,5 +1,6 @@
 //! The figures of a study for people: a title and a unit for each column of its results.
 
+use super::design::FAILURE_RATE;
 use rumormill_node::shared_sort::SharedSort;
 use rumormill_scenario::measure::Sample;
 
@@ -16,6 +17,59 @@ pub(super) const MAIN: &[(&str, &str)] = &[
     ("reorg_depth", "Deepest reorg"),
     ("bytes_sent", "Bytes sent"),
 ];
+
+/// The figures that a result is about if it can be, with their names in a sentence. Consequences come before their causes: that a slow
+/// network delays blocks says less than that it wastes them.
+const LEADS: &[(&str, &str)] = &[
+    ("nat_reachable_share", "the share of reachable nodes"),
+    ("nat_punch_rate", "the success rate of hole punching"),
+    ("double_spend_rate", "the success rate of double spends"),
+    ("wait_low_fee_us", "the wait with a low fee"),
+    ("wait_high_fee_us", "the wait with a high fee"),
+    ("adversary_share", "the adversaries' share of the chain"),
+    ("stale_rate", "the stale rate"),
+    (FAILURE_RATE, "the share of failed runs"),
+    ("published_p95_us", "a message's time to 95% of the nodes"),
+    ("blocks_p95_us", "a block's time to 95% of the nodes"),
+    ("reorg_depth", "the depth of the deepest reorg"),
+    ("bytes_sent", "the traffic"),
+];
+
+/// The positions of the figures that a result should be about, the best one first.
+pub(super) fn leads(columns: &[String]) -> Vec<usize> {
+    let mut names: Vec<_> = columns.iter().map(String::as_str).filter(|column| is_protocol_mean(column)).collect();
+    // A protocol's failure ends its run, which explains what else differs.
+    if !names.is_empty() {
+        names.insert(0, FAILURE_RATE);
+    }
+    for (name, _) in LEADS {
+        if !names.contains(name) {
+            names.push(name);
+        }
+    }
+    names.into_iter().filter_map(|name| columns.iter().position(|column| column == name)).collect()
+}
+
+/// Whether a column has the mean of a value that a protocol sets.
+pub(super) fn is_protocol_mean(column: &str) -> bool {
+    column.starts_with("values_") && column.ends_with("_mean")
+}
+
+/// Whether a figure is between 0 and 1.
+pub(super) fn is_share(column: &str) -> bool {
+    column.ends_with("_rate") || column.ends_with("_share")
+}
+
+/// A figure within a sentence: `the stale rate`.
+pub(super) fn phrase(column: &str) -> String {
+    if let Some((_, phrase)) = LEADS.iter().find(|(name, _)| *name == column) {
+        return (*phrase).to_owned();
+    }
+    match column.strip_prefix("values_").and_then(|rest| rest.strip_suffix("_mean")) {
+        Some(name) => format!("the mean of \"{name}\""),
+        None => format!("\"{}\"", title(column)),
+    }
+}
 
 /// `Block propagation, p95`
 pub(super) fn title(column: &str) -> String {
@@ -60,7 +114,7 @@ impl Unit {
     pub(super) fn of(column: &str, value: f64) -> Self {
         let units: &[_] = match column {
             _ if column.ends_with("_us") => &[(1e3, " ms"), (1e6, " s")],
-            _ if column.ends_with("_rate") || column.ends_with("_share") => &[(0.01, "%")],
+            _ if is_share(column) => &[(0.01, "%")],
             _ if column.starts_with("bytes") => &[(1.0, " B"), (1e3, " kB"), (1e6, " MB"), (1e9, " GB")],
             _ => &[(1.0, "")],
         };
@@ -83,6 +137,11 @@ impl Unit {
         let text = format!("{:.decimals$}", value / self.size);
         format!("{}{}", if decimals > 0 { text.trim_end_matches('0').trim_end_matches('.') } else { &text }, self.suffix)
     }
+}
+
+/// `233 ms`
+pub(super) fn number(column: &str, value: f64) -> String {
+    Unit::of(column, value).number(value)
 }
 
 /// `233 ±12 ms`, with the digits that the interval needs, but at most three.

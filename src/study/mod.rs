@@ -3,9 +3,12 @@
 //! A sweep has a full factorial design. Its runs are simulated in parallel and appended to a CSV file, so that an interrupted sweep
 //! continues where it stopped. Means have Student's confidence interval, and a t-test says whether they differ by chance.
 
+mod chart;
 pub(crate) mod compare;
 pub(crate) mod design;
+mod effect;
 mod figure_style;
+mod finding;
 mod page;
 pub(crate) mod results;
 pub(crate) mod runs;

@@ -1,7 +1,7 @@
 //! The results of a study for each setting: as a table, and for the page with curves.
 
-use super::design::{CRASHED, Study, THIS_VERSION};
-use super::figure_style::{MAIN, mean, title};
+use super::design::{CRASHED, FAILURE_RATE, Study, THIS_VERSION};
+use super::figure_style::{MAIN, is_protocol_mean, mean, title};
 use super::results::{Results, foreign_file};
 use crate::error::CliError;
 use crate::output::align;
@@ -13,6 +13,9 @@ const MAX_ROWS: usize = 100;
 
 /// Failed runs that the page lists.
 const MAX_FAILURES: usize = 100;
+
+/// Runs whose single figures stay in memory, at about a kilobyte each. A larger study is tested with its first seeds.
+const MAX_KEPT_RUNS: usize = 100_000;
 
 /// A run whose row says that it has failed.
 pub(super) struct FailedRun {
@@ -33,6 +36,59 @@ pub(super) struct Group {
     pub unchecked: u64,
     /// One for each of [`Study::figures`].
     pub figures: Vec<Sample>,
+    /// The figures of each run, by the position of its seed. Empty for a run without a row, and NaN for a figure that it lacks.
+    by_seed: Vec<Vec<f64>>,
+}
+
+impl Group {
+    fn new(study: &Study) -> Self {
+        Self { figures: vec![Sample::default(); study.figures.len()], ..Self::default() }
+    }
+
+    /// Adds a run with a value or NaN for each figure.
+    fn add(&mut self, study: &Study, seed_position: usize, values: Vec<f64>) {
+        self.runs += 1;
+        for (sample, value) in self.figures.iter_mut().zip(&values) {
+            if value.is_finite() {
+                sample.add(*value);
+            }
+        }
+
+        if seed_position < MAX_KEPT_RUNS / study.settings.len() {
+            self.by_seed.resize(self.by_seed.len().max(seed_position + 1), Vec::new());
+            self.by_seed[seed_position] = values;
+        }
+    }
+
+    pub(super) const fn failed(&self) -> u64 {
+        self.missed + self.crashed
+    }
+
+    /// A figure here and in another group, for each seed with which both have it.
+    pub(super) fn pairs(&self, other: &Self, figure: usize) -> Vec<(f64, f64)> {
+        let mut pairs = Vec::new();
+        for (own, others) in self.by_seed.iter().zip(&other.by_seed) {
+            if let (Some(own), Some(others)) = (own.get(figure), others.get(figure))
+                && own.is_finite()
+                && others.is_finite()
+            {
+                pairs.push((*own, *others));
+            }
+        }
+        pairs
+    }
+
+    pub(super) fn has_negative(&self, figure: usize) -> bool {
+        self.figures[figure].mean < 0.0 || self.by_seed.iter().any(|run| run.get(figure).is_some_and(|value| *value < 0.0))
+    }
+
+    /// Whether the groups that have a figure differ in its mean by more than the order of their rows explains.
+    pub(super) fn differ(groups: &[Self], figure: usize) -> bool {
+        const ROUNDING: f64 = 1e-12;
+        let mut samples = groups.iter().map(|group| &group.figures[figure]).filter(|sample| sample.count > 0);
+        let Some(first) = samples.next() else { return false };
+        samples.any(|sample| (sample.mean - first.mean).abs() > first.mean.abs() * ROUNDING)
+    }
 }
 
 /// What the results have of a study.
@@ -51,8 +107,7 @@ pub(super) struct Summary {
 
 /// Reads the results. Fails if they are not those of this study, or come from several versions of the program.
 pub(super) fn read(study: &Study, results: &mut Results) -> Result<Summary, CliError> {
-    let empty = Group { figures: vec![Sample::default(); study.figures.len()], ..Group::default() };
-    let mut groups = vec![empty; study.settings.len()];
+    let mut groups = vec![Group::new(study); study.settings.len()];
     let (mut version, mut is_done, mut others) = (None, vec![false; study.len()], 0);
     let position = |name: &String| study.columns.iter().position(|column| column == name);
     let positions: Vec<_> = study.figures.iter().map(position).collect();
@@ -72,39 +127,48 @@ pub(super) fn read(study: &Study, results: &mut Results) -> Result<Summary, CliE
             return Ok(false);
         }
         let group = &mut groups[study.setting(run)];
-        group.runs += 1;
         let verdict = study.cell(row, "verdict");
         group.met += u64::from(verdict == Verdict::Met.into_str());
         group.missed += u64::from(verdict == Verdict::Missed.into_str());
         group.crashed += u64::from(verdict == CRASHED);
         // A spreadsheet saves it in capitals.
         group.unchecked += u64::from(study.cell(row, "nothing_checked").eq_ignore_ascii_case("true"));
-        if [Verdict::Missed.into_str(), CRASHED].contains(&verdict) && failures.len() < MAX_FAILURES {
+        let has_failed = [Verdict::Missed.into_str(), CRASHED].contains(&verdict);
+        if has_failed && failures.len() < MAX_FAILURES {
             // Earlier versions only named the failures of protocols.
             let failure = Some(study.cell(row, "failure")).filter(|failure| !failure.is_empty()).unwrap_or(verdict);
             failures.push(FailedRun { run, failure: failure.to_owned(), drawn: study.cell(row, "drawn").to_owned() });
         }
-        for (sample, position) in group.figures.iter_mut().zip(&positions) {
-            // A figure that a run does not have is an empty cell.
-            let Some(position) = position.filter(|position| !row[*position].is_empty()) else { continue };
-            let invalid = |_| {
-                CliError::Usage(format!(
-                    "--out: {:?} in the column {} is not a number. Remove this row: its run is repeated",
-                    row[position], study.columns[position]
-                ))
-            };
-            sample.add(row[position].parse().map_err(invalid)?);
+
+        let mut values = Vec::with_capacity(positions.len());
+        for (name, position) in study.figures.iter().zip(&positions) {
+            values.push(match position {
+                Some(position) => read_figure(name, &row[*position])?,
+                None if name == FAILURE_RATE => f64::from(has_failed),
+                None => f64::NAN,
+            });
         }
+        group.add(study, study.seed_position(run), values);
         Ok(true)
     })?;
     Ok(Summary { groups, version: version.unwrap_or_else(|| THIS_VERSION.to_owned()), is_done, others, failures })
+}
+
+/// The number in a cell. That of a figure which the run does not have is empty, and gives NaN.
+fn read_figure(column: &str, cell: &str) -> Result<f64, CliError> {
+    if cell.is_empty() {
+        return Ok(f64::NAN);
+    }
+    cell.parse().map_err(|_| {
+        CliError::Usage(format!("--out: {cell:?} in the column {column} is not a number. Remove this row: its run is repeated"))
+    })
 }
 
 /// A row for each setting with its means. `±` is half of the 95 % confidence interval.
 pub(super) fn table(study: &Study, groups: &[Group]) -> String {
     let is_measured = |figure: usize| groups.iter().any(|group| group.figures[figure].count > 0);
     let shown = |name: &str| study.figures.iter().position(|figure| figure == name).filter(|figure| is_measured(*figure));
-    let values = study.figures.iter().map(String::as_str).filter(|name| name.starts_with("values_") && name.ends_with("_mean"));
+    let values = study.figures.iter().map(String::as_str).filter(|name| is_protocol_mean(name));
     let figures: Vec<_> = values.chain(MAIN.iter().map(|(name, _)| *name)).filter_map(shown).collect();
     let keys = study.vary.iter().map(|vary| vary.key.clone());
     let names = ["Runs", "Met"].map(str::to_owned).into_iter().chain(figures.iter().map(|figure| title(&study.figures[*figure])));
@@ -118,4 +182,30 @@ pub(super) fn table(study: &Study, groups: &[Group]) -> String {
     let table = align(&rows, |column| column >= varied);
     let others = groups.iter().filter(|group| group.runs > 0).count().saturating_sub(MAX_ROWS);
     if others > 0 { format!("{table}and {others} more settings\n") } else { table }
+}
+
+/// Made-up results for the tests of what shows them.
+#[cfg(test)]
+pub(super) mod tests {
+    use super::*;
+
+    pub(in crate::study) fn study(vary: &[&str]) -> Study {
+        let vary: Vec<_> = vary.iter().map(|text| text.parse().unwrap()).collect();
+        Study::new("stale-blocks", &[], &vary, "1..4".parse().ok()).unwrap()
+    }
+
+    /// Each figure has a value for each setting and seed.
+    pub(in crate::study) fn groups(study: &Study, figures: &[(&str, Vec<Vec<f64>>)]) -> Vec<Group> {
+        let mut groups = vec![Group::new(study); study.settings.len()];
+        for (setting, group) in groups.iter_mut().enumerate() {
+            for seed in 0..figures[0].1[setting].len() {
+                let mut run = vec![f64::NAN; study.figures.len()];
+                for (column, values) in figures {
+                    run[study.figures.iter().position(|name| name == column).unwrap()] = values[setting][seed];
+                }
+                group.add(study, seed, run);
+            }
+        }
+        groups
+    }
 }

@@ -1,6 +1,7 @@
 //! Carries out a study: runs what its results do not have yet, and shows them.
 
 use super::design::{Shard, Study, THIS_VERSION};
+use super::finding::Finding;
 use super::page;
 use super::results::Results;
 use super::runs::{self, FinishedRun};
@@ -15,6 +16,7 @@ use rumormill_scenario::Preset;
 use rumormill_scenario::recording::destination::is_stream;
 use rumormill_scenario::report::NOTHING_CHECKED;
 use rumormill_scenario::values::shell;
+use std::io::{self, IsTerminal};
 use std::num::NonZeroUsize;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -72,8 +74,13 @@ impl Sweep<'_> {
 
         let Summary { groups, version, failures, .. } = &summary;
         write_stdout(&summary::table(study, groups));
+        let finding = Finding::new(study, groups);
+        // Scripts get the table alone.
+        if finding.key.is_some() && io::stdout().is_terminal() {
+            write_stdout(&format!("\n{}\n\n", finding.sentences.join("\n")));
+        }
         if let Some(path) = self.page {
-            let text = page::html(study, groups, failures, version);
+            let text = page::html(study, groups, &finding, failures, version);
             output::file::write(path, text).map_err(|error| write_error("--report", path, &error))?;
         }
         if version != THIS_VERSION {

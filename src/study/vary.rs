@@ -1,5 +1,6 @@
 //! `--vary`: the values that a study gives to a key of the preset, as a list or a range.
 
+use rumormill_node::shared_sort::SharedSort;
 use rumormill_scenario::report::text_cell;
 use rumormill_scenario::values::{parse_bandwidth, parse_duration, parse_share, parse_size};
 use std::collections::HashSet;
@@ -29,6 +30,15 @@ impl Vary {
     /// What identifies a value, whether it comes from the command line or from a cell of the results.
     pub(crate) fn identity(&self, value: &str) -> String {
         if self.is_literal { text_cell(value) } else { normalize(value) }
+    }
+
+    /// The positions of the values: from the smallest number to the largest, or else as they were written.
+    pub(super) fn order(&self) -> Vec<usize> {
+        let mut positions: Vec<_> = (0..self.values.len()).collect();
+        if let Some((_, numbers)) = &self.numbers {
+            positions.shared_sort_by(|a, b| numbers[*a].total_cmp(&numbers[*b]));
+        }
+        positions
     }
 }
 

@@ -91,6 +91,28 @@ fn study_has_a_row_for_each_run_and_a_page() {
     }
 }
 
+#[cfg(unix)]
+#[test]
+fn terminal_and_page_have_the_result_and_a_pipe_only_the_table() {
+    use crate::common::terminal::{PROGRAM, Terminal};
+
+    const RESULT: &str = "Raising links.latency from 10ms to 90ms increased a block's time to 95% of the nodes from 10";
+    let directory = tempfile::tempdir().unwrap();
+    let arguments = ["--vary", "links.latency=10ms,90ms", "--seeds", "1..3", "--report", "study.html"];
+    let (_, out, errors) = sweep(directory.path(), &arguments);
+    assert!(out.lines().count() == 3 && !errors.contains("Raising"), "{out}{errors}");
+    let page = fs::read_to_string(directory.path().join("study.html")).unwrap();
+    assert!(page.replace("&apos;", "'").contains(RESULT), "{page}");
+
+    let mut command = portable_pty::CommandBuilder::new(PROGRAM);
+    command.args(["sweep", "pair.toml"]);
+    command.args(arguments);
+    command.cwd(directory.path());
+    let mut terminal = Terminal::start(command);
+    terminal.expect("", RESULT);
+    assert!(terminal.end().success());
+}
+
 #[test]
 fn shards_and_interrupted_studies_have_the_same_rows() {
     let directory = tempfile::tempdir().unwrap();

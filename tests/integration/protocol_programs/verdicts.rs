@@ -82,14 +82,14 @@ fn each_seed_is_a_junit_suite_with_what_it_drew() {
 }
 
 #[test]
-fn sweep_names_each_failure_and_its_report_opens_with_them() {
+fn sweep_names_each_failure_and_its_report_has_them_before_any_chart() {
     let folder = Folder::new("[[expect]]\nwhat = 'connected'\nat_least = 2", "");
     assert_eq!(folder.run("sweep test.toml --vary nodes.count=2,3 --report sweep.html").0, Some(1));
     let failure = "missed: all nodes have at least 2 peers each at the end (1)";
     assert_eq!(folder.read("runs.csv").matches(failure).count(), 1);
 
     let page = folder.read("sweep.html");
-    let places = ["1 of 2 runs failed", failure, "Curves show"].map(|text| page.find(text).expect(text));
+    let places = ["1 of 2 runs failed", failure, "<svg"].map(|text| page.find(text).expect(text));
     assert!(places.is_sorted(), "{page}");
 }
 

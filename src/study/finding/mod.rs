@@ -1,0 +1,136 @@
+//! The result of a study: for each varied key, the figure that shows best what it changed. The page and the terminal both tell it.
+
+mod sentence;
+#[cfg(test)]
+mod tests;
+
+use super::design::Study;
+use super::effect::{Effect, LEVEL};
+use super::figure_style::leads;
+use super::summary::Group;
+use rumormill_node::shared_sort::SharedSort;
+
+/// The part of [`LEVEL`] that the [`leads`] share. All other figures share the rest. Without this, one of a hundred figures would
+/// nearly always seem to have changed.
+const LEVEL_OF_LEADS: f64 = 0.8 * LEVEL;
+
+/// An effect of this size goes before a smaller one on a more important figure.
+const LARGE: f64 = 0.2;
+
+/// The result of a study.
+pub(super) struct Finding {
+    /// The key for the horizontal axis: the first one with a clear effect. `None` if there are no two settings to compare.
+    pub key: Option<usize>,
+    /// The figure for the first chart.
+    pub figure: Option<usize>,
+    /// The settings that the first sentence names.
+    pub settings: Vec<usize>,
+    /// One for each key that has several values, that of `key` first. At least one.
+    pub sentences: Vec<String>,
+    /// The figures that any key has changed.
+    pub changed: Vec<usize>,
+}
+
+/// What a key did.
+enum Outcome {
+    /// Chance doesn't explain this effect.
+    Clear(Effect),
+    /// There are too few seeds for a test.
+    Untested(Effect),
+    /// Chance explains all differences, of which this is the most telling one.
+    Unclear(Effect),
+    /// No mean has moved.
+    Same,
+}
+
+impl Outcome {
+    const fn effect(&self) -> Option<&Effect> {
+        match self {
+            Self::Clear(effect) | Self::Untested(effect) | Self::Unclear(effect) => Some(effect),
+            Self::Same => None,
+        }
+    }
+
+    /// The lowest one opens the report.
+    const fn rank(&self) -> u8 {
+        match self {
+            Self::Clear(_) => 0,
+            Self::Untested(_) => 1,
+            Self::Unclear(_) => 2,
+            Self::Same => 3,
+        }
+    }
+
+    /// Whether another effect of the same key counts as a change.
+    fn admits(&self, effect: &Effect) -> bool {
+        match self {
+            Self::Clear(_) => effect.has_chance_below(LEVEL),
+            Self::Untested(_) => true,
+            Self::Unclear(_) | Self::Same => false,
+        }
+    }
+}
+
+impl Finding {
+    pub(super) fn new(study: &Study, groups: &[Group]) -> Self {
+        let leads = leads(&study.figures);
+        let mut outcomes = Vec::new();
+        let mut changed = Vec::new();
+        for key in (0..study.vary.len()).filter(|key| is_compared(study, groups, *key)) {
+            let effects: Vec<_> =
+                (0..study.figures.len()).filter_map(|figure| Effect::find(study, groups, key, figure)).collect();
+            let outcome = outcome(&effects, &leads, groups);
+            changed.extend(effects.iter().filter(|effect| outcome.admits(effect)).map(|effect| effect.figure));
+            outcomes.push((key, outcome));
+        }
+        outcomes.shared_sort_by_key(|(_, outcome)| outcome.rank());
+
+        let measured = leads.iter().copied().find(|figure| groups.iter().any(|group| group.figures[*figure].mean != 0.0));
+        let Some((key, first)) = outcomes.first() else {
+            let sentences = vec![sentence::without_comparison(study, groups, measured)];
+            return Self { key: None, figure: None, settings: Vec::new(), sentences, changed };
+        };
+        Self {
+            key: Some(*key),
+            figure: first.effect().map(|effect| effect.figure).or(measured),
+            settings: first.effect().map(|effect| effect.settings.clone()).unwrap_or_default(),
+            sentences: outcomes.iter().map(|(key, outcome)| sentence::of_key(study, groups, *key, outcome)).collect(),
+            changed,
+        }
+    }
+}
+
+/// Whether two settings with runs differ only in this key.
+fn is_compared(study: &Study, groups: &[Group], key: usize) -> bool {
+    study.lines(key).iter().any(|line| line.iter().filter(|setting| groups[**setting].runs > 0).count() > 1)
+}
+
+/// Chooses among the effects of a key.
+fn outcome(effects: &[Effect], leads: &[usize], groups: &[Group]) -> Outcome {
+    let main: Vec<_> = leads.iter().filter_map(|lead| effects.iter().find(|effect| effect.figure == *lead)).collect();
+    let others: Vec<_> = effects.iter().filter(|effect| !leads.contains(&effect.figure)).collect();
+
+    // A figure that is the same everywhere had no chance to be chosen.
+    let varying: Vec<_> = (0..groups[0].figures.len()).filter(|figure| Group::differ(groups, *figure)).collect();
+    let varying_leads = varying.iter().filter(|figure| leads.contains(figure)).count();
+    let main_level = LEVEL_OF_LEADS / varying_leads.max(1) as f64;
+    let other_level = (LEVEL - LEVEL_OF_LEADS) / (varying.len() - varying_leads).max(1) as f64;
+    let mut clear = Vec::new();
+    clear.extend(main.iter().filter(|effect| effect.has_chance_below(main_level)));
+    clear.extend(others.iter().filter(|effect| effect.has_chance_below(other_level)));
+    if let Some(effect) = most_telling(&clear) {
+        return Outcome::Clear(effect.clone());
+    }
+
+    let candidates = if main.is_empty() { others } else { main };
+    match most_telling(&candidates).cloned() {
+        None => Outcome::Same,
+        Some(effect) if effects.iter().all(|effect| effect.chance.is_none()) => Outcome::Untested(effect),
+        Some(effect) => Outcome::Unclear(effect),
+    }
+}
+
+/// The first large one of effects in the order of their importance, or else the first.
+fn most_telling<'a>(effects: &[&'a Effect]) -> Option<&'a Effect> {
+    effects.iter().find(|effect| effect.size >= LARGE).or(effects.first()).copied()
+}

@@ -1,0 +1,98 @@
+//! The words of a finding.
+
+use super::Outcome;
+use crate::study::design::Study;
+use crate::study::effect::{Effect, LEAST_SIZE};
+use crate::study::figure_style::{mean, number, phrase};
+use crate::study::summary::Group;
+use rumormill_scenario::values::format::plural;
+
+/// What a key did.
+pub(super) fn of_key(study: &Study, groups: &[Group], key: usize, outcome: &Outcome) -> String {
+    let name = &study.vary[key].key;
+    let Some(effect) = outcome.effect() else {
+        return format!("Varying {name} changed no figure by {}% or more.", LEAST_SIZE * 100.0);
+    };
+
+    let words = Words::new(study, groups, key, effect);
+    let others = study.other_values(key, effect.settings[0]);
+    let condition = if others.is_empty() { others } else { format!(" (with {others})") };
+    let Words { figure, first, last, .. } = &words;
+    let course = format!("{figure} was {} at {} and {} at {}{condition}", first.number, first.value, last.number, last.value);
+    match outcome {
+        Outcome::Clear(_) => format!("{}{condition}.", words.change(name, study.vary[key].numbers.is_some())),
+        Outcome::Untested(_) => format!("There are too few seeds to tell whether {name} has an effect: {course}."),
+        _ => format!("Varying {name} had no clear effect: {course}, but that may be chance."),
+    }
+}
+
+/// The result of runs among which no key varies. `figure` is the most important one that they have.
+pub(super) fn without_comparison(study: &Study, groups: &[Group], figure: Option<usize>) -> String {
+    let runs: u64 = groups.iter().map(|group| group.runs).sum();
+    let failed: u64 = groups.iter().map(Group::failed).sum();
+    let verdict = match (runs, failed) {
+        (0, _) => return "No run has ended yet.".to_owned(),
+        (1, 0) => "The only run didn't fail".to_owned(),
+        (_, 0) => format!("None of the {runs} runs failed"),
+        _ => format!("{failed} of {} failed", plural(runs, "run", "runs")),
+    };
+
+    match (groups, figure) {
+        ([group], Some(figure)) if failed == 0 => {
+            let column = &study.figures[figure];
+            format!("{verdict}, and {} was {}.", phrase(column), mean(column, &group.figures[figure]))
+        }
+        ([_], _) => format!("{verdict}."),
+        _ => format!("{verdict}, and too few settings have runs for a comparison."),
+    }
+}
+
+/// A value of the key, and the mean of the figure there.
+struct Point<'a> {
+    value: &'a str,
+    mean: f64,
+    number: String,
+}
+
+/// The parts of a sentence about an effect.
+struct Words<'a> {
+    figure: String,
+    first: Point<'a>,
+    turn: Option<Point<'a>>,
+    last: Point<'a>,
+}
+
+impl<'a> Point<'a> {
+    fn new(study: &'a Study, groups: &[Group], key: usize, figure: usize, setting: usize) -> Self {
+        let mean = groups[setting].figures[figure].mean;
+        Self { value: &study.settings[setting].values[key], mean, number: number(&study.figures[figure], mean) }
+    }
+}
+
+impl<'a> Words<'a> {
+    fn new(study: &'a Study, groups: &[Group], key: usize, effect: &Effect) -> Self {
+        let Effect { figure, ref settings, .. } = *effect;
+        Self {
+            figure: phrase(&study.figures[figure]),
+            first: Point::new(study, groups, key, figure, settings[0]),
+            turn: (settings.len() > 2).then(|| Point::new(study, groups, key, figure, settings[1])),
+            last: Point::new(study, groups, key, figure, settings[settings.len() - 1]),
+        }
+    }
+
+    /// The effect as a fact.
+    fn change(&self, key: &str, is_ordered: bool) -> String {
+        let Self { figure, first, turn, last } = self;
+        let action = if is_ordered { "Raising" } else { "Changing" };
+        let cause = format!("{action} {key} from {} to {}", first.value, last.value);
+        let Some(turn) = turn else {
+            return format!("{cause} {} {figure} from {} to {}", verb(first, last), first.number, last.number);
+        };
+        let there = format!("{} {figure} from {} to {} at {}", verb(first, turn), first.number, turn.number, turn.value);
+        format!("{cause} first {there}, and then {} it to {}", verb(turn, last), last.number)
+    }
+}
+
+fn verb(from: &Point<'_>, to: &Point<'_>) -> &'static str {
+    if to.mean > from.mean { "increased" } else { "reduced" }
+}
