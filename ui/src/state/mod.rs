@@ -194,6 +194,7 @@ impl UiState {
             self.density = Density::default();
         }
         self.density.update(&snapshot);
+        self.spread.catch_up_with_note(&snapshot);
         let most_peers = snapshot.nodes.iter().map(listed_peers).max().unwrap_or(0);
         self.node_room.update(snapshot.nodes.len(), snapshot.clock.elapsed);
         self.peer_room.update(most_peers, snapshot.clock.elapsed);

@@ -25,12 +25,7 @@ pub(crate) struct Spread {
 impl Spread {
     /// Lets time pass on the screen. Shows the newest block next, and skips those that are older. Returns whether the picture changes.
     pub(crate) fn advance(&mut self, snapshot: &Snapshot, by: Duration) -> bool {
-        // A slide is about its own moment, so it doesn't wait for an older block to finish.
-        if snapshot.waits_for_reader()
-            && let Some(newest) = snapshot.relays.iter().find(has_spread)
-        {
-            self.block.take_if(|block| block.key != newest.key);
-        }
+        self.catch_up_with_note(snapshot);
 
         if let Some(block) = &mut self.block {
             self.shown += by;
@@ -55,6 +50,22 @@ impl Spread {
             self.arrivals = arrivals(block);
         }
         self.block.is_some()
+    }
+
+    /// A note is about its own moment, which the replay of an earlier block would contradict. Such a block jumps to its last picture.
+    pub(crate) fn catch_up_with_note(&mut self, snapshot: &Snapshot) {
+        let Some((told, _)) = snapshot.note() else { return };
+        // The run stops a little after the note.
+        let told = if snapshot.waits_for_reader() { snapshot.clock.elapsed } else { told };
+        self.block.take_if(|block| block.at <= told);
+
+        let Some(newest) = snapshot.relays.iter().find(has_spread) else { return };
+        let is_known = self.last.as_ref().is_some_and(|last| Arc::ptr_eq(last, newest)) && !self.arrivals.is_empty();
+        if newest.at <= told && !is_known {
+            self.block = None;
+            self.last = Some(Arc::clone(newest));
+            self.arrivals = arrivals(newest);
+        }
     }
 
     /// Ends the spread, and skips all blocks so far, because they are no longer the present.
@@ -141,6 +152,7 @@ fn arrivals(block: &Relay) -> BTreeMap<u32, (Duration, u8)> {
 mod tests {
     use super::*;
     use rumormill_scenario::state::model::Hop;
+    use rumormill_scenario::{Moment, Scene};
 
     fn hop(node: u32, from: Option<u32>, millis: u64) -> Hop {
         Hop { node, from, after: Duration::from_millis(millis) }
@@ -162,6 +174,15 @@ mod tests {
         };
         let other = Relay { kind: RelayKind::Transaction, ..block.clone() };
         Snapshot { relays: vec![other.into(), block.into()], ..Snapshot::default() }
+    }
+
+    /// The same with a block from this second, and a note from the fifth.
+    fn told(id: &str, second: u64) -> Snapshot {
+        let mut snapshot = snapshot(id);
+        Arc::make_mut(&mut snapshot.relays[1]).at = Duration::from_secs(second);
+        let scene = Scene { note: Some("All nodes agree.".to_owned()), ..Scene::default() };
+        snapshot.story.push(Moment { at: Duration::from_secs(5), scene });
+        snapshot
     }
 
     /// The nodes that have the block, and the copies on their way with their share of it in percent.
@@ -208,6 +229,15 @@ mod tests {
         spread.skip(&snapshot("b"));
         assert!(!spread.is_running() && !spread.advance(&snapshot("b"), LENGTH));
         assert!(spread.advance(&snapshot("c"), LENGTH));
+    }
+
+    #[test]
+    fn only_blocks_after_the_last_note_are_replayed() {
+        let mut spread = Spread::default();
+        assert!(spread.advance(&snapshot("a"), Duration::ZERO));
+        assert!(!spread.advance(&told("a", 4), Duration::ZERO));
+        assert_eq!(spread.hops(2), Some(2), "its last picture stays");
+        assert!(spread.advance(&told("b", 6), Duration::ZERO));
     }
 
     #[test]
