@@ -3,12 +3,14 @@
 use super::{bars, frame};
 use crate::canvas::layout;
 use crate::canvas::line_writer::width;
+use crate::panels::topology::counts;
 use crate::state::RenderContext;
 use crate::widgets::dots::Dots;
 use ratatui::layout::Rect;
 use rumormill_node::shared_sort::SharedSort;
 use rumormill_node::small_map::SmallMap;
-use rumormill_scenario::state::model::Hop;
+use rumormill_scenario::preset::Subject;
+use rumormill_scenario::state::model::{Hop, Node};
 use rumormill_scenario::values::format;
 use std::f64::consts::TAU;
 
@@ -23,6 +25,12 @@ const BAND: f64 = 0.4;
 const MARGIN: f64 = 0.25;
 /// The fractional parts of its multiples are spread evenly, however many there are.
 const GOLDEN_RATIO: f64 = 1.618_033_988_749_895;
+
+/// The rank of the lines from a node to its peers, which are drawn over all dots.
+const TO_PEER: u8 = u8::MAX;
+
+/// The dot of each node that has one.
+type NodeDots = SmallMap<u32, (i32, i32)>;
 
 /// The ellipse that holds the nodes, in dots. It is at most twice as wide as high.
 #[derive(Clone, Copy)]
@@ -89,30 +97,103 @@ impl Rings {
 pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect) {
     let spread = &ctx.ui.spread;
     let inside = frame(ctx, area, "Network", &spread.title(&ctx.snapshot.clock).unwrap_or_default());
-    ctx.mark_undrawn_links(ctx.snapshot.links.len(), "");
+    let drawn = counts::node_with_named_peers(ctx).map_or(0, |node| node.peers.len());
+    ctx.mark_undrawn_links(ctx.snapshot.links.len().saturating_sub(drawn), "");
     let (drawing, legend) = layout::bottom(inside, 1);
 
-    match spread.last_block() {
+    let named = counts::named(ctx);
+    let legend = counts::draw(ctx, legend, &named);
+    let legend = layout::left(legend, u16::from(!named.is_empty())).1;
+
+    let dots = match spread.last_block() {
         Some(block) => draw_block(ctx, drawing, legend, &block.hops),
-        None => draw_waiting(ctx, drawing, legend),
-    }
+        None => draw_waiting(ctx, drawing, legend, named.is_empty()),
+    };
+    draw_names(ctx, drawing, &dots);
 }
 
-fn draw_waiting(ctx: &mut RenderContext<'_>, area: Rect, legend: Rect) {
-    let style = ctx.theme.label;
-    let count = ctx.snapshot.nodes.len();
+/// `counts_nodes` is false if the legend has numbers already.
+fn draw_waiting(ctx: &mut RenderContext<'_>, area: Rect, legend: Rect, counts_nodes: bool) -> NodeDots {
+    let theme = ctx.theme;
+    let nodes = &ctx.snapshot.nodes;
 
     let mut dots = Dots::new(area);
-    for dot in Disk::of(&dots).scatter(count) {
-        dots.line(dot, dot, 0, |_, _| true);
+    let places: NodeDots = nodes.iter().map(|node| node.index).zip(Disk::of(&dots).scatter(nodes.len())).collect();
+    for dot in places.values() {
+        dots.line(*dot, *dot, 0, |_, _| true);
     }
-    dots.paint(ctx.buf, ctx.glyphs.set, |_| style);
+    let peers = draw_named_links(ctx, &mut dots, &places);
+    dots.paint(ctx.buf, ctx.glyphs.set, |rank| if rank == TO_PEER { theme.title } else { theme.link });
+    draw_peers(ctx, area, &peers);
 
-    let nodes = format::plural(count as u64, "node waits", "nodes wait");
-    ctx.line(legend).put(&format!("{nodes} for a block"), style);
+    let waiting = format!("{} for a block", format::plural(nodes.len() as u64, "node waits", "nodes wait"));
+    put_longest(ctx, legend, &[if counts_nodes { &waiting } else { "a dot is a node" }]);
+    places
 }
 
-fn draw_block(ctx: &mut RenderContext<'_>, area: Rect, legend: Rect, hops: &[Hop]) {
+/// Links a node to its peers, if the note counts them. Returns their dots.
+fn draw_named_links(ctx: &RenderContext<'_>, dots: &mut Dots, places: &NodeDots) -> Vec<(i32, i32)> {
+    let Some(node) = counts::node_with_named_peers(ctx) else { return Vec::new() };
+    let Some(from) = places.get(&node.index) else { return Vec::new() };
+
+    let peers: Vec<_> = node.peers.iter().filter_map(|peer| places.get(&peer.node?).copied()).collect();
+    for to in &peers {
+        dots.line(*from, *to, TO_PEER, |_, _| true);
+    }
+    peers
+}
+
+fn draw_peers(ctx: &mut RenderContext<'_>, area: Rect, peers: &[(i32, i32)]) {
+    let symbol = ctx.glyphs.ok;
+    let style = ctx.theme.accent;
+    for dot in peers {
+        ctx.line(cell(area, *dot)).put(symbol, style);
+    }
+}
+
+fn cell(area: Rect, (x, y): (i32, i32)) -> Rect {
+    Rect::new(area.x + x.max(0) as u16 / 2, area.y + y.max(0) as u16 / 4, 1, 1).intersection(area)
+}
+
+/// Labels the nodes that the note names. One without a dot lacks the block, and stands in the corner.
+fn draw_names(ctx: &mut RenderContext<'_>, area: Rect, dots: &NodeDots) {
+    let mut taken: Vec<Rect> = Vec::new();
+    for subject in ctx.spotlight.subjects() {
+        let Subject::Node(index) = *subject else { continue };
+        let Some(node) = ctx.snapshot.node(index) else { continue };
+        let own = cell(area, dots.get(&index).copied().unwrap_or_default());
+        let Some(label) = label_place(own, width(&node.name) + 2, area, &taken) else { continue };
+
+        draw_label(ctx, label, node);
+        taken.push(label);
+    }
+}
+
+/// The free place for a label that is nearest to a cell.
+fn label_place(cell: Rect, columns: usize, area: Rect, taken: &[Rect]) -> Option<Rect> {
+    let columns = u16::try_from(columns).ok()?;
+    let x = cell.x.min(area.right().checked_sub(columns)?);
+    let rows = [0, 1, -1, 2, -2].into_iter().filter_map(|down| cell.y.checked_add_signed(down));
+    let mut places = rows.map(|y| Rect::new(x, y, columns, 1));
+    places.find(|place| place.intersection(area) == *place && taken.iter().all(|other| !other.intersects(*place)))
+}
+
+fn draw_label(ctx: &mut RenderContext<'_>, label: Rect, node: &Node) {
+    let is_miner = ctx.ui.spread.hops(node.index) == Some(0);
+    let (symbol, style) = if is_miner { (ctx.glyphs.message, ctx.theme.title) } else { ctx.node_symbol(node) };
+    let spotted = ctx.spot(&Subject::Node(node.index), ctx.name_style(&node.name));
+    ctx.line(label).put(symbol, style).put(" ", style).put(&node.name, spotted);
+}
+
+/// Writes the first text that fits.
+fn put_longest(ctx: &mut RenderContext<'_>, row: Rect, texts: &[&str]) {
+    let style = ctx.theme.label;
+    if let Some(text) = texts.iter().find(|text| width(text) <= row.width.into()) {
+        ctx.line(row).put(text, style);
+    }
+}
+
+fn draw_block(ctx: &mut RenderContext<'_>, area: Rect, legend: Rect, hops: &[Hop]) -> NodeDots {
     let theme = ctx.theme;
     let spread = &ctx.ui.spread;
     let rings = Rings::new(hops);
@@ -131,26 +212,29 @@ fn draw_block(ctx: &mut RenderContext<'_>, area: Rect, legend: Rect, hops: &[Hop
         dots.line(dot, dot, ring.max(1), |_, _| true);
     }
 
+    let places: NodeDots = hops.iter().filter_map(|hop| Some((hop.node, rings.dot(disk, hop.node)?))).collect();
+    let peers = draw_named_links(ctx, &mut dots, &places);
+
     let styles: Vec<_> =
         (0..=rings.sizes.len()).map(|ring| if ring == 0 { theme.border } else { bars::numbered(ctx, ring) }).collect();
-    let style = |ring: u8| styles.get(usize::from(ring)).copied().unwrap_or_default();
+    let style = |ring: u8| styles.get(usize::from(ring)).copied().unwrap_or(theme.title);
     dots.paint(ctx.buf, ctx.glyphs.set, style);
 
     if rings.places.len() <= SYMBOLS {
         let symbol = ctx.glyphs.ok;
-        for &(_, ring, (x, y)) in &reached {
-            let cell = Rect::new(area.x + x.max(0) as u16 / 2, area.y + y.max(0) as u16 / 4, 1, 1);
-            ctx.line(cell.intersection(area)).put(symbol, style(ring));
+        for &(_, ring, dot) in &reached {
+            ctx.line(cell(area, dot)).put(symbol, style(ring));
         }
     }
+    draw_peers(ctx, area, &peers);
 
     let miner = ctx.glyphs.message;
     let middle = layout::left(layout::row(area, (area.height / 2).into()), area.width / 2).1;
     ctx.line(middle).put(miner, theme.title);
 
-    let long = "miner of the block; a dot is a node, a ring is a hop";
-    let text = if width(long) + 2 <= legend.width.into() { long } else { "miner; a ring is a hop" };
-    ctx.line(legend).put(miner, theme.title).skip(1).put(text, theme.label);
+    let long = format!("{miner} miner of the block; a dot is a node, a ring is a hop");
+    put_longest(ctx, legend, &[&long, &format!("{miner} miner; a ring is a hop"), &format!("{miner} miner")]);
+    places
 }
 
 /// The hops to each node, and its place on its ring as a share of a turn. Nodes are in the order of their senders, so that paths do

@@ -1,32 +1,40 @@
 //! The network as a graph: each node at its place, and a line for each link.
 
 use super::links::{self, DrawnLink, Lines, MAX_LABELS};
-use super::places::{Place, Places};
-use super::routes::{self, Router};
-use super::{Metric, legend, picture, points};
+use super::places::{CARD_MARGIN, Place, Places};
+use super::routes::{self, Route, Router};
+use super::{Metric, counts, legend, picture, points};
 use crate::canvas::layout;
 use crate::canvas::line_writer::width;
 use crate::panels::values::Colors;
 use crate::state::RenderContext;
 use ratatui::layout::{Margin, Rect};
-use rumormill_scenario::state::model::{Layout, Node};
+use rumormill_scenario::preset::Subject;
+use rumormill_scenario::state::model::Layout;
 
 /// Rows from which a graph has one to spare for its legend.
 const ROOM_FOR_LEGEND: u16 = 9;
 
 pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, lines: Lines, metric: Metric, colors: Option<&Colors<'_>>) {
     let inside = ctx.frame(area, "Network", &note(ctx, lines, metric, colors));
-    let has_legend = inside.height >= ROOM_FOR_LEGEND || colors.is_some() || lines != Lines::All;
+    let needs_legend = colors.is_some() || lines != Lines::All || !counts::named(ctx).is_empty();
+    let has_legend = needs_legend || inside.height >= ROOM_FOR_LEGEND;
     let (drawing, legend) = layout::bottom(inside, has_legend.into());
     // A large drawing does not touch its frame.
     let drawing = drawing.inner(Margin::new(drawing.width / 24, drawing.height / 14));
 
-    let Places { places, dividers } = place(ctx, drawing);
+    let Places { places, dividers, .. } = place(ctx, drawing);
     let has_cuts = ctx.snapshot.links.iter().any(|link| link.cut);
     let chosen = links::choose(ctx, lines, metric, !dividers.is_empty());
     let router = Router::new(drawing, &places);
 
-    let routes: Vec<_> = chosen.drawn.iter().map(|link| (router.route(link.ends.0, link.ends.1), link.kind)).collect();
+    let is_crowded = lines == Lines::Faint && places.len() > Layout::MAX_NODES;
+    let mut routes = Vec::new();
+    for &DrawnLink { ends: (from, to), kind, .. } in &chosen.drawn {
+        // Hundreds of detours would take long to find, and nobody could follow them.
+        let route = if is_crowded { Route::new(places[from].cell, places[to].cell, 0.0) } else { router.route(from, to) };
+        routes.push((route, kind));
+    }
     links::draw(ctx, drawing, &routes);
     draw_dividers(ctx, drawing, &dividers, has_cuts);
     draw_labels(ctx, drawing, &chosen.drawn, &places, &router);
@@ -53,30 +61,69 @@ fn note(ctx: &RenderContext<'_>, lines: Lines, metric: Metric, colors: Option<&C
     }
 }
 
-/// Parts that aren't connected are drawn apart. A stage keeps the sides of its story apart even while they are connected.
+/// On a stage, nodes are cards if all of them have room for one. Otherwise they have their names, or else only its subjects do.
 fn place(ctx: &RenderContext<'_>, area: Rect) -> Places {
-    let points = picture::points(ctx);
-    let names = name_columns(ctx, points, area.width / 4);
+    let is_on_stage = ctx.ui.stage().is_some();
+    let longest = area.width / 4;
 
+    if !is_on_stage || picture::points(ctx) <= Layout::MAX_NODES {
+        let names = name_columns(ctx, Naming::All, longest);
+        if is_on_stage {
+            let mut cards = place_with(ctx, area.inner(CARD_MARGIN), &names);
+            if cards.grow_into_cards() {
+                return cards;
+            }
+        }
+
+        let places = place_with(ctx, area, &names);
+        if places.all_fit {
+            return places;
+        }
+    }
+    place_with(ctx, area, &name_columns(ctx, Naming::Subjects, longest))
+}
+
+/// Parts that aren't connected are drawn apart. A stage keeps the sides of its story apart even while they are connected.
+fn place_with(ctx: &RenderContext<'_>, area: Rect, names: &[u16]) -> Places {
+    let points = picture::points(ctx);
     let parts = &ctx.ui.summary.sides;
     match ctx.ui.stage() {
         Some(stage) if parts.is_empty() => {
-            Places { dividers: Vec::new(), ..Places::new(ctx.snapshot, points, &stage.sides, area, &names) }
+            Places { dividers: Vec::new(), ..Places::new(ctx.snapshot, points, &stage.sides, area, names) }
         }
-        _ => Places::new(ctx.snapshot, points, parts, area, &names),
+        _ => Places::new(ctx.snapshot, points, parts, area, names),
     }
 }
 
-/// The columns for the name of each node and external peer. On a stage with many nodes, only its subject has a name.
-fn name_columns(ctx: &RenderContext<'_>, points: usize, most: u16) -> Vec<u16> {
-    let stage = ctx.ui.stage();
-    let shows_all = stage.is_none() || points <= Layout::MAX_NODES;
-    let is_subject = |node: &Node| stage.is_some_and(|stage| stage.subject == Some(node.index));
-    let columns = |name: &str, is_shown: bool| if is_shown { width(name).min(most.into()) as u16 + 1 } else { 0 };
+/// Which points have a name.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Naming {
+    All,
+    /// The node that a story has selected, and those that its note names.
+    Subjects,
+}
 
-    let of_nodes = ctx.snapshot.nodes.iter().map(|node| columns(&node.name, shows_all || is_subject(node)));
-    let of_peers = ctx.snapshot.external_peers.iter().map(|peer| columns(&peer.name, shows_all));
-    of_nodes.chain(of_peers).collect()
+/// The columns for the name of each node and external peer. Only the names in a note may be longer than `longest`.
+fn name_columns(ctx: &RenderContext<'_>, naming: Naming, longest: u16) -> Vec<u16> {
+    let selected = ctx.ui.stage().and_then(|stage| stage.subject);
+    let mut columns = Vec::new();
+    for node in &ctx.snapshot.nodes {
+        columns.push(if ctx.spotlight.names(&Subject::Node(node.index)) {
+            with_gap(&node.name, 2 * longest)
+        } else if naming == Naming::All || selected == Some(node.index) {
+            with_gap(&node.name, longest)
+        } else {
+            0
+        });
+    }
+    for peer in &ctx.snapshot.external_peers {
+        columns.push(if naming == Naming::All { with_gap(&peer.name, longest) } else { 0 });
+    }
+    columns
+}
+
+fn with_gap(name: &str, longest: u16) -> u16 {
+    width(name).min(longest.into()) as u16 + 1
 }
 
 fn draw_dividers(ctx: &mut RenderContext<'_>, area: Rect, columns: &[u16], has_cuts: bool) {

@@ -1,5 +1,6 @@
 //! Explains the symbols of nodes and the lines of links.
 
+use super::counts;
 use super::links::{Kind, Lines};
 use crate::canvas::line_writer::width;
 use crate::state::{Condition, RenderContext};
@@ -7,6 +8,16 @@ use ratatui::layout::Rect;
 use ratatui::style::Style;
 use rumormill_node::shared_sort::SharedSort;
 use rumormill_scenario::values::format;
+
+const UNUSUAL_LINES: [(Kind, &str); 7] = [
+    (Kind::Cut, "cut"),
+    (Kind::Troubled, "in trouble"),
+    (Kind::Hostile, "to an adversary"),
+    (Kind::Punched, "punched"),
+    (Kind::Slow, "slow"),
+    (Kind::Busy, "busy"),
+    (Kind::Flooded, "busy, with an adversary"),
+];
 
 /// A symbol, its style, and what it means.
 type Entry = (&'static str, Style, String);
@@ -22,8 +33,7 @@ fn states(ctx: &RenderContext<'_>) -> Vec<Entry> {
         let (symbol, style) = ctx.look(condition);
         match condition {
             Condition::Branch(branch) => (theme.branch(branch).0, style, format::plural(count, "node", "nodes")),
-            Condition::Adversary => (symbol, style, format::plural(count, "adversary", "adversaries")),
-            _ => (symbol, style, condition.counted(count)),
+            _ => (symbol, style, describe(condition, count)),
         }
     });
     let mut entries: Vec<Entry> = described.collect();
@@ -34,6 +44,14 @@ fn states(ctx: &RenderContext<'_>) -> Vec<Entry> {
         entries.push((ctx.glyphs.external_peer, theme.label, "not observed".to_owned()));
     }
     entries
+}
+
+/// `3 down`
+pub(super) fn describe(condition: Condition, count: u64) -> String {
+    match condition {
+        Condition::Adversary => format::plural(count, "adversary", "adversaries"),
+        _ => condition.counted(count),
+    }
 }
 
 pub(super) fn draw_entries(ctx: &mut RenderContext<'_>, area: Rect, entries: &[(&str, Style, String)]) {
@@ -56,30 +74,24 @@ pub(crate) fn draw_states(ctx: &mut RenderContext<'_>, area: Rect) -> bool {
 
 /// Also explains the unusual lines that are drawn, and what moves along them.
 pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, lines: Lines, drawn: &[Kind]) {
-    let [normal, slow, cut, busy] = ctx.glyphs.set.choose(["──", "··", "╌╌", "━━"], ["---", "- -", "- -", "==="]);
-    let kinds = [
-        (Kind::Cut, cut, "cut"),
-        (Kind::Troubled, cut, "in trouble"),
-        (Kind::Hostile, normal, "to an adversary"),
-        (Kind::Punched, ctx.glyphs.set.choose("┄┄", "- -"), "punched"),
-        (Kind::Slow, slow, "slow"),
-        (Kind::Busy, busy, "busy"),
-        (Kind::Flooded, busy, "busy, with an adversary"),
-    ];
-
     // It comes first, because it says what the lines are.
     let mut entries = Vec::new();
     match lines {
         Lines::All => {}
         Lines::Counted => entries.push((ctx.glyphs.set.choose("─2─", "-2-"), Kind::Normal.style(ctx), "2 links".to_owned())),
-        Lines::Faint => entries.push((slow, Kind::Faint.style(ctx), describe_dense(ctx.snapshot.nodes.len(), drawn.len()))),
+        Lines::Directed => {
+            entries.push((ctx.glyphs.set.choose("◀─", "<-"), Kind::Normal.style(ctx), "who dialed whom".to_owned()))
+        }
+        Lines::Faint => entries.push(of_line(ctx, Kind::Faint, describe_dense(ctx.snapshot.nodes.len(), drawn.len()))),
         Lines::OfSelected => {
-            entries.push((normal, Kind::Normal.style(ctx), format!("links of {}", ctx.snapshot.node_name(ctx.ui.node))));
+            entries.push(of_line(ctx, Kind::Normal, format!("links of {}", ctx.snapshot.node_name(ctx.ui.node))))
         }
     }
     entries.extend(states(ctx));
-    for (kind, symbol, text) in kinds.into_iter().filter(|(kind, ..)| drawn.contains(kind)) {
-        entries.push((symbol, kind.style(ctx), text.to_owned()));
+    for (kind, text) in UNUSUAL_LINES {
+        if drawn.contains(&kind) {
+            entries.push(of_line(ctx, kind, text.to_owned()));
+        }
     }
     if ctx.ui.spread.is_running() {
         entries.push((ctx.glyphs.message, ctx.theme.title, "block".to_owned()));
@@ -87,7 +99,16 @@ pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, lines: Lines, drawn:
             (!ctx.ui.summary.has_fork).then(|| (ctx.glyphs.starting, ctx.theme.label, "does not have it yet".to_owned())),
         );
     }
-    draw_entries(ctx, area, &entries);
+
+    let named = counts::named(ctx);
+    entries.retain(|(.., text)| !named.iter().any(|count| count.text.ends_with(text)));
+    let rest = counts::draw(ctx, area, &named);
+    draw_entries(ctx, rest, &entries);
+}
+
+fn of_line(ctx: &RenderContext<'_>, kind: Kind, text: String) -> Entry {
+    let (symbol, style) = kind.sample(ctx);
+    (symbol, style, text)
 }
 
 /// Nobody can count that many lines.

@@ -1,7 +1,7 @@
 //! Chooses the links that a graph shows and how they look, and draws them as lines.
 
-use super::Metric;
 use super::routes::Route;
+use super::{Metric, counts};
 use crate::state::RenderContext;
 use crate::widgets::dots::Dots;
 use ratatui::layout::Rect;
@@ -21,6 +21,9 @@ const BUSY_RATE: u64 = 10_000;
 pub(super) const MAX_LABELS: usize = 24;
 /// Straight pieces of an arc.
 const PIECES: u8 = 12;
+/// From one dot of a faint line to the next. It grows by one for so many lines, which would otherwise fill the picture.
+const FAINT_SPACING: usize = 3;
+const LINES_PER_SPACING: usize = 120;
 
 /// Which links a graph has lines for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -32,6 +35,8 @@ pub(super) enum Lines {
     OfSelected,
     /// Each line stands for as many links as the number on it says.
     Counted,
+    /// An arrow points at the group that was dialed.
+    Directed,
 }
 
 /// Later kinds are drawn over earlier ones.
@@ -51,6 +56,9 @@ pub(super) enum Kind {
     /// One end finds the other silent, is flooded by it, or has penalized it.
     Troubled,
     Cut,
+    /// It is one of those that the note counts for a node.
+    Named,
+    /// The user has chosen it, or the note names its latency.
     Selected,
 }
 
@@ -65,8 +73,20 @@ impl Kind {
             Self::Busy => ctx.theme.hot,
             Self::Hostile | Self::Flooded | Self::Cut => ctx.theme.bad,
             Self::Troubled => ctx.theme.warn,
-            Self::Selected => ctx.theme.title,
+            Self::Named | Self::Selected => ctx.theme.title,
         }
+    }
+
+    /// A piece of such a line, for a legend.
+    pub(super) fn sample(self, ctx: &RenderContext<'_>) -> (&'static str, Style) {
+        let (unicode, ascii) = match self {
+            Self::Faint | Self::Slow => ("··", "- -"),
+            Self::Normal | Self::Hostile | Self::Named => ("──", "---"),
+            Self::Punched => ("┄┄", "- -"),
+            Self::Busy | Self::Flooded | Self::Selected => ("━━", "==="),
+            Self::Troubled | Self::Cut => ("╌╌", "- -"),
+        };
+        (ctx.glyphs.set.choose(unicode, ascii), self.style(ctx))
     }
 }
 
@@ -77,6 +97,8 @@ pub(super) struct Kinds<'a> {
     troubled: BTreeSet<(u32, LinkEnd)>,
     busy_rate: u64,
     slow_latency: Duration,
+    named_node: Option<u32>,
+    named_latency: Option<Duration>,
 }
 
 impl<'a> Kinds<'a> {
@@ -89,6 +111,8 @@ impl<'a> Kinds<'a> {
             troubled: troubled_pairs(snapshot),
             busy_rate: BUSY_RATE.max(highest_rate / 100 * BUSY_SHARE),
             slow_latency: slow_latency(snapshot),
+            named_node: counts::node_with_named_peers(ctx).map(|node| node.index),
+            named_latency: counts::named_latency(ctx),
         }
     }
 
@@ -101,6 +125,8 @@ impl<'a> Kinds<'a> {
         match adversaries {
             _ if self.selected == Some(ends) => Kind::Selected,
             _ if link.cut => Kind::Cut,
+            _ if self.named_latency.is_some() && link.latency() == self.named_latency => Kind::Selected,
+            0 if self.named_node.is_some_and(|node| is_of(link, node)) => Kind::Named,
             0 if is_busy => Kind::Busy,
             _ if is_busy => Kind::Flooded,
             1 => Kind::Hostile,
@@ -219,8 +245,9 @@ fn label(link: &Link, metric: Metric) -> Option<String> {
 
 pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, routes: &[(Route, Kind)]) {
     let mut dots = Dots::new(area);
+    let spacing = (FAINT_SPACING + routes.len() / LINES_PER_SPACING) as i32;
     for (route, kind) in routes {
-        draw_route(&mut dots, area, route, *kind);
+        draw_route(&mut dots, area, route, *kind, spacing);
     }
     let styles: Vec<Style> = Kind::VARIANTS.iter().map(|kind| kind.style(ctx)).collect();
     dots.paint(ctx.buf, ctx.glyphs.set, |rank| styles[usize::from(rank)]);
@@ -233,21 +260,21 @@ pub(super) fn draw_block(ctx: &mut RenderContext<'_>, route: &Route, share: f64)
     ctx.line(route.cell(0.08 + 0.84 * share)).put(symbol, style);
 }
 
-fn draw_route(dots: &mut Dots, area: Rect, route: &Route, kind: Kind) {
+fn draw_route(dots: &mut Dots, area: Rect, route: &Route, kind: Kind, spacing: i32) {
     let pieces = if route.is_straight() { 1 } else { PIECES };
     let dot = |piece: u8| {
         let (x, y) = route.point(f64::from(piece) / f64::from(pieces));
         (((x - f64::from(area.x)) * 2.0).round() as i32, ((y - f64::from(area.y)) * 4.0).round() as i32 + 1)
     };
     for piece in 0..pieces {
-        draw_line(dots, dot(piece), dot(piece + 1), kind);
+        draw_line(dots, dot(piece), dot(piece + 1), kind, spacing);
     }
 }
 
-fn draw_line(dots: &mut Dots, from: (i32, i32), to: (i32, i32), kind: Kind) {
+fn draw_line(dots: &mut Dots, from: (i32, i32), to: (i32, i32), kind: Kind, spacing: i32) {
     let is_flat = (to.0 - from.0).abs() > (to.1 - from.1).abs();
-    // A troubled link has short dashes and a cut one long ones. A slow one lacks every third dot, a faint one has only those, and a
-    // punched one has every other.
+    // A troubled link has short dashes and a cut one long ones. A slow one lacks every third dot, and a punched one every other. A
+    // faint one counts its few dots from its own start, because those of many lines would line up into links that don't exist.
     let keep = |x: i32, y: i32| match (kind, is_flat) {
         (Kind::Troubled, true) => x % 4 < 2,
         (Kind::Troubled, false) => y % 4 < 2,
@@ -255,8 +282,8 @@ fn draw_line(dots: &mut Dots, from: (i32, i32), to: (i32, i32), kind: Kind) {
         (Kind::Cut, false) => y / 4 % 2 == 0,
         (Kind::Slow, true) => x % 3 != 0,
         (Kind::Slow, false) => y % 3 != 0,
-        (Kind::Faint, true) => x % 3 == 0,
-        (Kind::Faint, false) => y % 3 == 0,
+        (Kind::Faint, true) => (x - from.0) % spacing == 0,
+        (Kind::Faint, false) => (y - from.1) % spacing == 0,
         (Kind::Punched, true) => x % 2 == 0,
         (Kind::Punched, false) => y % 2 == 0,
         _ => true,

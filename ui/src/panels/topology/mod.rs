@@ -1,5 +1,6 @@
 //! The network as a picture: its nodes, their links, and the copies of a block on their way. `picture` decides which one fits.
 
+pub(super) mod counts;
 mod graph;
 mod groups;
 mod legend;

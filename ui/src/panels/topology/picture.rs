@@ -49,7 +49,7 @@ impl Picture {
         let is_on_stage = ctx.ui.stage().is_some();
 
         if setting != Setting::WithLabels && has_whole_groups(ctx) {
-            if let Some(boxes) = Boxes::fit(ctx.snapshot, inside) {
+            if let Some(boxes) = Boxes::fit(ctx, inside) {
                 return Self::Groups(boxes);
             }
         } else if setting == Setting::BesideTable && is_dense && matrix::fits(ctx.snapshot.nodes.len(), inside.width) {
@@ -86,7 +86,10 @@ fn has_room_for_lines(ctx: &RenderContext<'_>, inside: Rect) -> bool {
     if inside.width < MIN_DRAWING.0 || inside.height < MIN_DRAWING.1 {
         return false;
     }
-    if points > Layout::MAX_NODES && (ctx.ui.density.is_dense() || has_groups(snapshot) || snapshot.nodes.len() > MAX_RING) {
+
+    // A stage draws the links of a dense ring faintly.
+    let is_too_dense = ctx.ui.density.is_dense() && ctx.ui.stage().is_none();
+    if points > Layout::MAX_NODES && (is_too_dense || has_groups(snapshot) || snapshot.nodes.len() > MAX_RING) {
         return false;
     }
 

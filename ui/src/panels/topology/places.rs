@@ -1,6 +1,6 @@
 //! Finds a cell of the screen for each node: from the layout of the run or on an ellipse, and apart for the sides of a partition.
 
-use ratatui::layout::Rect;
+use ratatui::layout::{Margin, Rect};
 use rumormill_scenario::state::model::{Layout, RunKind, Snapshot};
 use std::f64::consts::TAU;
 
@@ -19,6 +19,11 @@ const MAX_GAPS: usize = 32;
 /// Columns that are left for a name at least, so that `n10` moves nothing.
 const MIN_NAME: u16 = 4;
 
+/// What the frame of a card adds to a label.
+pub(super) const CARD_MARGIN: Margin = Margin::new(2, 1);
+/// The room between two cards in which a link can be seen.
+const CARD_GAP: Margin = Margin::new(4, 1);
+
 /// Shares of the width and the height.
 type Point = (f64, f64);
 
@@ -27,8 +32,30 @@ type Point = (f64, f64);
 pub(super) struct Place {
     /// The cell of its symbol, where its links end.
     pub cell: (u16, u16),
-    /// The symbol together with the name.
+    /// The symbol together with the name, and the frame of a card.
     pub label: Rect,
+}
+
+impl Place {
+    pub(super) const fn is_card(&self) -> bool {
+        self.label.height > 1
+    }
+}
+
+/// An area with a margin around it.
+pub(super) const fn grown(area: Rect, margin: Margin) -> Rect {
+    Rect {
+        x: area.x.saturating_sub(margin.horizontal),
+        y: area.y.saturating_sub(margin.vertical),
+        width: area.width.saturating_add(2 * margin.horizontal),
+        height: area.height.saturating_add(2 * margin.vertical),
+    }
+}
+
+/// Whether each label has this much room around it.
+pub(super) fn are_apart(places: &[Place], gap: Margin) -> bool {
+    let mut all = places.iter().enumerate();
+    all.all(|(position, place)| places[..position].iter().all(|other| !other.label.intersects(grown(place.label, gap))))
 }
 
 pub(super) struct Places {
@@ -36,11 +63,12 @@ pub(super) struct Places {
     pub places: Vec<Place>,
     /// The columns between the sides of a partition.
     pub dividers: Vec<u16>,
+    /// No label covers another, or leaves the area.
+    pub all_fit: bool,
 }
 
 impl Places {
-    /// `names` are the columns of each name. They are left out if not all of them find room. Without a layout, an ellipse has places
-    /// for the first `planned` nodes.
+    /// `names` are the columns of each name. Without a layout, an ellipse has places for the first `planned` nodes.
     pub(super) fn new(snapshot: &Snapshot, planned: usize, sides: &[Vec<u32>], area: Rect, names: &[u16]) -> Self {
         let points = points(snapshot, planned);
         let sides = if sides.len() <= MAX_SIDES { sides } else { &[] };
@@ -51,16 +79,26 @@ impl Places {
         let members = |side: usize| (0..points.len()).filter(|position| side_of(*position).unwrap_or(0) == side).collect();
         let members: Vec<Vec<usize>> = (0..sides.len().max(1)).map(members).collect();
         let bands = bands(area, &members);
-        let place_all = |names: &[u16]| {
-            let (mut places, mut all_fit) = (vec![Place { cell: (area.x, area.y), label: Rect::ZERO }; points.len()], true);
-            for (members, band) in members.iter().zip(&bands) {
-                all_fit &= place_side(&points, members, *band, names, snapshot.layout.is_empty(), &mut places);
-            }
-            (places, all_fit)
-        };
-        let (places, all_fit) = place_all(names);
-        let places = if all_fit { places } else { place_all(&vec![0; names.len()]).0 };
-        Self { places, dividers: bands.iter().skip(1).map(|band| band.x.saturating_sub(DIVIDE.div_ceil(2))).collect() }
+
+        let mut places = vec![Place { cell: (area.x, area.y), label: Rect::ZERO }; points.len()];
+        let mut all_fit = true;
+        for (members, band) in members.iter().zip(&bands) {
+            all_fit &= place_side(&points, members, *band, names, snapshot.layout.is_empty(), &mut places);
+        }
+
+        let dividers = bands.iter().skip(1).map(|band| band.x.saturating_sub(DIVIDE.div_ceil(2))).collect();
+        Self { places, dividers, all_fit }
+    }
+
+    /// Puts a frame around each label, at whose middle the links aim. Returns whether that leaves room for them.
+    pub(super) fn grow_into_cards(&mut self) -> bool {
+        for place in &mut self.places {
+            place.cell.0 = place.label.x + place.label.width / 2;
+            place.label = grown(place.label, CARD_MARGIN);
+        }
+
+        let mut columns = self.places.iter().flat_map(|place| place.label.left()..place.label.right());
+        self.all_fit && are_apart(&self.places, CARD_GAP) && !columns.any(|x| self.dividers.contains(&x))
     }
 }
 

@@ -1,10 +1,13 @@
 //! Draws the nodes and the external peers of a picture at their places.
 
-use super::places::Place;
+use super::places::{CARD_MARGIN, Place};
+use crate::canvas::line_writer::width;
 use crate::panels::values::Colors;
 use crate::state::{Condition, Hit, RenderContext};
 use ratatui::layout::Rect;
 use ratatui::style::Style;
+use ratatui::widgets::{Block, Widget as _};
+use rumormill_scenario::preset::Subject;
 use rumormill_scenario::state::model::Node;
 
 /// `places` has those of the nodes, and then those of the external peers.
@@ -14,8 +17,14 @@ pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, places: &[Place], co
     for (peer, place) in snapshot.external_peers.iter().zip(&places[snapshot.nodes.len()..]) {
         draw_point(ctx, area, place, (ctx.glyphs.external_peer, style), (&peer.name, style));
     }
-    for (node, place) in snapshot.nodes.iter().zip(places) {
-        draw_node(ctx, area, node, place, colors);
+
+    // Those that the note names come last, so that nothing covers them.
+    for is_named in [false, true] {
+        for (node, place) in snapshot.nodes.iter().zip(places) {
+            if ctx.spotlight.names(&Subject::Node(node.index)) == is_named {
+                draw_node(ctx, area, node, place, colors);
+            }
+        }
     }
 }
 
@@ -35,22 +44,48 @@ fn draw_node(ctx: &mut RenderContext<'_>, area: Rect, node: &Node, place: &Place
     let style = color.unwrap_or(if symbol == ctx.glyphs.starting { theme.label } else { style });
     let name_style =
         if ctx.ui.marked.contains(&node.index) { theme.accent.underlined() } else { color.unwrap_or(ctx.name_style(&node.name)) };
-    let label = draw_point(ctx, area, place, (symbol, style), (&node.name, name_style.bold()));
-    // A stage needs no selection until somebody chooses a node.
-    let is_chosen = ctx.ui.stage().is_none_or(|stage| stage.subject.is_some() || ctx.ui.node != 0);
-    if node.index == ctx.ui.node && ctx.snapshot.nodes.len() > 1 && is_chosen {
+
+    let has_whole_name = usize::from(text_area(place).intersection(area).width) >= width(&node.name) + 2;
+    let spotted = if has_whole_name { ctx.spot(&Subject::Node(node.index), name_style.bold()) } else { name_style.bold() };
+    let label = draw_point(ctx, area, place, (symbol, style), (&node.name, spotted));
+    if has_cursor(ctx, node) {
         ctx.buf.set_style(label, name_style.bold());
         ctx.highlight(label);
     }
-    ctx.hit(label, Hit::Node(node.index));
+    ctx.hit(place.label.intersection(area), Hit::Node(node.index));
+}
+
+fn has_cursor(ctx: &RenderContext<'_>, node: &Node) -> bool {
+    if node.index != ctx.ui.node || ctx.snapshot.nodes.len() < 2 {
+        return false;
+    }
+
+    let Some(stage) = ctx.ui.stage() else { return true };
+    if stage.subject.unwrap_or(0) != node.index {
+        return true;
+    }
+    // The cursor looks like the mark of a note, so the story's own selection gives way to the nodes that a note names.
+    stage.subject.is_some() && !ctx.spotlight.subjects().any(|subject| matches!(subject, Subject::Node(_)))
+}
+
+/// The cells of the symbol and the name.
+const fn text_area(place: &Place) -> Rect {
+    if place.is_card() { place.label.inner(CARD_MARGIN) } else { place.label }
 }
 
 /// Draws a symbol, and its name if it has room for one. Returns their area.
 fn draw_point(ctx: &mut RenderContext<'_>, area: Rect, place: &Place, symbol: (&str, Style), name: (&str, Style)) -> Rect {
-    let (label, columns) = (place.label.intersection(area), usize::from(place.label.width).saturating_sub(2));
+    if place.is_card() {
+        let card = place.label.intersection(area).intersection(ctx.buf.area);
+        ctx.clear(card);
+        Block::bordered().border_set(ctx.glyphs.border).border_style(symbol.1).render(card, ctx.buf);
+    }
+
+    let label = text_area(place).intersection(area);
+    let columns = usize::from(text_area(place).width).saturating_sub(2);
     ctx.clear(label);
     let mut writer = ctx.line(label);
-    if place.label.x < place.cell.0 {
+    if place.label.x < place.cell.0 && !place.is_card() {
         writer.right(columns, name.0, name.1).skip(1).put(symbol.0, symbol.1);
     } else {
         writer.put(symbol.0, symbol.1).skip(1).left(columns, name.0, name.1);

@@ -1,14 +1,16 @@
 //! Gives each group a box, and each of its nodes a place in there.
 //!
 //! The boxes stand in up to three columns, in the order in which the layout of the run has the groups from left to right and from top to
-//! bottom. The gaps between them are for the lines.
+//! bottom. The gaps between them are for the lines. On a stage, a larger group has a larger box, and each box fills its slot.
 
+use super::filling::{self, Label, RING_ROWS};
 use crate::canvas::line_writer::width;
 use crate::panels::topology::places::Place;
+use crate::state::RenderContext;
 use ratatui::layout::{Margin, Rect};
 use rumormill_node::shared_sort::SharedSort;
+use rumormill_scenario::preset::Subject;
 use rumormill_scenario::state::model::{Layout, Snapshot};
-use std::f64::consts::TAU;
 
 /// What the nodes without a group are called, such as those that were added.
 const UNGROUPED: &str = "other nodes";
@@ -20,10 +22,12 @@ const GAP: (u16, u16) = (16, 4);
 const FRAME: (u16, u16) = (4, 2);
 /// The smallest box has room for the number of its links.
 const MIN_BOX: (u16, u16) = (12, 3);
-/// A group with no more nodes has its links drawn, if its box has this many rows inside.
+/// A group with no more nodes has its links drawn, if its box has room for a ring.
 const SMALL_GROUP: usize = 4;
-const RING_ROWS: u16 = 5;
 const LONGEST_NAME: usize = 12;
+/// What a node weighs when a stage deals out its room, and what the frame and the title of a box add to its width.
+const NODE_WEIGHT: usize = 4;
+const FRAME_WEIGHT: usize = 4 * NODE_WEIGHT;
 
 pub(in crate::panels::topology) struct Boxes {
     /// The area that they share.
@@ -46,7 +50,9 @@ pub(super) struct Group {
 
 impl Boxes {
     /// `None` if the boxes have no room for their nodes. The last row of `inside` stays free for a legend.
-    pub(in crate::panels::topology) fn fit(snapshot: &Snapshot, inside: Rect) -> Option<Self> {
+    pub(in crate::panels::topology) fn fit(ctx: &RenderContext<'_>, inside: Rect) -> Option<Self> {
+        let snapshot = ctx.snapshot;
+        let is_on_stage = ctx.ui.stage().is_some();
         let area = Rect { height: inside.height.saturating_sub(1), ..inside }.inner(Margin::new(1, inside.height / 20));
         let mut groups = groups(snapshot);
         if groups.len() > MAX_GROUPS {
@@ -58,13 +64,16 @@ impl Boxes {
         let mut places = vec![Place { cell: (area.x, area.y), label: Rect::ZERO }; names.len()];
         let mut group_of = vec![0; names.len()];
 
-        let slots = slots(snapshot, &groups, area)?;
+        let slots = slots(snapshot, &groups, area, is_on_stage)?;
         for (position, (group, slot)) in groups.iter_mut().zip(slots).enumerate() {
-            // The title of a box names a group of one well enough.
-            let named = group.members.iter().map(|member| names[*member]).filter(|name| **name != group.name);
-            let longest = named.map(|name| width(name).min(LONGEST_NAME)).max().unwrap_or(0);
-
-            let own = group.arrange(slot, longest as u16)?;
+            let own = if is_on_stage {
+                group.fill(slot, &labels(ctx, group, &names))?
+            } else {
+                // The title of a box names a group of one well enough.
+                let named = group.members.iter().map(|member| names[*member]).filter(|name| **name != group.name);
+                let longest = named.map(|name| width(name).min(LONGEST_NAME)).max().unwrap_or(0);
+                group.arrange(slot, longest as u16)?
+            };
             for (member, place) in group.members.iter().zip(own) {
                 places[*member] = place;
                 group_of[*member] = position;
@@ -72,6 +81,16 @@ impl Boxes {
         }
         Some(Self { area, groups, places, group_of })
     }
+}
+
+fn labels(ctx: &RenderContext<'_>, group: &Group, names: &[&String]) -> Vec<Label> {
+    let mut labels = Vec::new();
+    for member in &group.members {
+        let is_named = ctx.snapshot.nodes.get(*member).is_some_and(|node| ctx.spotlight.names(&Subject::Node(node.index)));
+        let longest = if is_named { usize::from(u8::MAX) } else { LONGEST_NAME };
+        labels.push(Label { columns: width(names[*member]).min(longest) as u16 + 2, is_named });
+    }
+    labels
 }
 
 fn groups(snapshot: &Snapshot) -> Vec<Group> {
@@ -100,23 +119,59 @@ fn center(snapshot: &Snapshot, group: &Group) -> (usize, usize) {
 }
 
 /// The area that each group may fill.
-fn slots(snapshot: &Snapshot, groups: &[Group], area: Rect) -> Option<Vec<Rect>> {
+fn slots(snapshot: &Snapshot, groups: &[Group], area: Rect, is_weighted: bool) -> Option<Vec<Rect>> {
     let mut order: Vec<(usize, (usize, usize))> = groups.iter().map(|group| center(snapshot, group)).enumerate().collect();
     order.shared_sort_by_key(|(_, (column, _))| *column);
 
     let count = groups.len();
     let columns = if count <= 4 { count.min(2) } else { 3 };
-    let mut slots = vec![Rect::ZERO; count];
-    for (column, (x, width)) in divide(area.x, area.width, columns, (MIN_BOX.0, MIN_GAP.0, GAP.0))?.into_iter().enumerate() {
+    let mut stacks: Vec<Vec<usize>> = Vec::new();
+    for column in 0..columns {
         let stacked = &mut order[column * count / columns..(column + 1) * count / columns];
         stacked.shared_sort_by_key(|(_, (_, row))| *row);
+        stacks.push(stacked.iter().map(|(group, _)| *group).collect());
+    }
 
-        let rows = divide(area.y, area.height, stacked.len(), (MIN_BOX.1, MIN_GAP.1, GAP.1))?;
-        for ((group, _), (y, height)) in stacked.iter().zip(rows) {
+    let mut widths = divide(area.x, area.width, columns, (MIN_BOX.0, MIN_GAP.0, GAP.0))?;
+    if is_weighted {
+        let largest = stacks.iter().map(|stack| sizes(groups, stack).into_iter().max().unwrap_or(0) + FRAME_WEIGHT);
+        weigh(&mut widths, &largest.collect::<Vec<_>>(), MIN_BOX.0);
+    }
+
+    let mut slots = vec![Rect::ZERO; count];
+    for (stack, (x, width)) in stacks.iter().zip(widths) {
+        let mut rows = divide(area.y, area.height, stack.len(), (MIN_BOX.1, MIN_GAP.1, GAP.1))?;
+        if is_weighted {
+            weigh(&mut rows, &sizes(groups, stack), MIN_BOX.1);
+        }
+        for (group, (y, height)) in stack.iter().zip(rows) {
             slots[*group] = Rect::new(x, y, width, height);
         }
     }
     Some(slots)
+}
+
+/// The first node of each group fits into the smallest box, so it weighs next to nothing.
+fn sizes(groups: &[Group], positions: &[usize]) -> Vec<usize> {
+    positions.iter().map(|group| NODE_WEIGHT * (groups[*group].members.len() - 1) + 1).collect()
+}
+
+/// Deals out again what equal parts have beyond their least length. The gaps between them stay.
+fn weigh(parts: &mut [(u16, u16)], weights: &[usize], least: u16) {
+    let [(start, length), (next, _), ..] = *parts else { return };
+    let gap = next - start - length;
+
+    let mut spare = usize::from(length - least) * parts.len();
+    let mut weight_left: usize = weights.iter().sum();
+    let mut start = start;
+    for (part, weight) in parts.iter_mut().zip(weights) {
+        let share = (spare * weight + weight_left / 2) / weight_left;
+        spare -= share;
+        weight_left -= weight;
+
+        *part = (start, least + share as u16);
+        start = start.saturating_add(part.1 + gap);
+    }
 }
 
 /// The start and the length of equal parts with gaps between them. The gaps take about a quarter of the whole.
@@ -134,6 +189,16 @@ fn divide(start: u16, length: u16, parts: usize, (least, least_gap, gap): (u16, 
 }
 
 impl Group {
+    /// Takes the whole slot, and returns the places of its members.
+    fn fill(&mut self, slot: Rect, labels: &[Label]) -> Option<Vec<Place>> {
+        let room = slot.inner(Margin::new(FRAME.0 / 2, FRAME.1 / 2));
+        let ring = filling::ring(room, labels);
+
+        self.frame = slot;
+        self.is_ring = ring.is_some();
+        ring.or_else(|| filling::rows(room, labels))
+    }
+
     /// Sets its frame within a slot, and returns the places of its members. They have names of this width, if there is room.
     fn arrange(&mut self, slot: Rect, name: u16) -> Option<Vec<Place>> {
         let room = slot.inner(Margin::new(FRAME.0 / 2, FRAME.1 / 2));
@@ -142,30 +207,13 @@ impl Group {
         self.is_ring = (2..=SMALL_GROUP).contains(&self.members.len()) && room.height >= RING_ROWS && room.width >= 2 * label + 4;
         if self.is_ring {
             self.frame = middle_rows(slot, room.height.min(RING_ROWS + 2) + FRAME.1);
-            return Some(self.on_ring(label));
+            let room = self.frame.inner(Margin::new(FRAME.0 / 2, FRAME.1 / 2));
+            return Some(filling::on_ring(room, self.members.len(), label));
         }
 
         // Each is a label with the gap after it.
         let mut cells = [(label, 2), (label, 1), (1, 1), (1, 0)].into_iter();
         cells.find_map(|(label, gap)| self.in_rows(slot, label, gap))
-    }
-
-    fn on_ring(&self, label: u16) -> Vec<Place> {
-        let room = self.frame.inner(Margin::new(FRAME.0 / 2, FRAME.1 / 2));
-        let name = label - 1;
-        let columns = (room.width - 2 * name - 1).min(4 * room.height);
-        let left = room.x + (room.width - columns) / 2;
-
-        let mut places = Vec::new();
-        for position in 0..self.members.len() {
-            let (sine, cosine) = (TAU * position as f64 / self.members.len() as f64).sin_cos();
-            let x = left + (f64::from(columns - 1) * (1.0 - cosine) / 2.0).round() as u16;
-            let y = room.y + (f64::from(room.height - 1) * (1.0 - sine) / 2.0).round() as u16;
-            // Names are on the outside.
-            let start = if cosine > 0.5 { x.saturating_sub(name) } else { x };
-            places.push(Place { cell: (x, y), label: Rect::new(start, y, label, 1) });
-        }
-        places
     }
 
     fn in_rows(&mut self, slot: Rect, label: u16, gap: u16) -> Option<Vec<Place>> {
@@ -194,4 +242,19 @@ impl Group {
 
 fn middle_rows(area: Rect, rows: u16) -> Rect {
     Rect { y: area.y + (area.height - rows) / 2, height: rows, ..area }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn larger_group_gets_more_of_the_same_room() {
+        let mut parts = [(1, 10), (15, 10)];
+        weigh(&mut parts, &[8, 8], 3);
+        assert_eq!(parts, [(1, 10), (15, 10)]);
+
+        weigh(&mut parts, &[13, 1], 3);
+        assert_eq!(parts, [(1, 16), (21, 4)]);
+    }
 }

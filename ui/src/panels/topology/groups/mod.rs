@@ -1,6 +1,7 @@
 //! A network of groups as boxes. One line stands for all links between two groups, and says how many they are.
 
 mod boxes;
+mod filling;
 
 pub(super) use boxes::Boxes;
 
@@ -16,10 +17,14 @@ use ratatui::layout::{Position, Rect};
 use ratatui::widgets::{Block, Widget as _};
 use rumormill_node::shared_sort::SharedSort;
 use rumormill_node::small_map::SmallMap;
+use rumormill_scenario::state::model::{Direction, Snapshot};
 use rumormill_scenario::values::format;
 
 /// With more lines, each has only its number.
 const MAX_WORDY_LINES: usize = 6;
+
+/// In a lower picture, that many slanting lines merge into a blot.
+const ROOM_FOR_SLANTS: u16 = 11;
 
 /// The links between two groups, or within one.
 #[derive(Default)]
@@ -63,14 +68,33 @@ struct Line {
     label: (Rect, String),
 }
 
+impl Line {
+    /// Whether it stays in one row or one column.
+    fn is_upright(&self) -> bool {
+        let [from, to] = [0.0, 1.0].map(|share| self.route.cell(share));
+        self.route.is_straight() && (from.x == to.x || from.y == to.y)
+    }
+}
+
 pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, boxes: &Boxes, colors: Option<&Colors<'_>>) {
     let inside = ctx.frame(area, "Network", &super::note(ctx, colors));
     let bundles = bundles(ctx, boxes);
-    let (lines, left_out) = lines(boxes, &bundles);
+    let (lines, left_out) = lines(boxes, &bundles, ctx.ui.stage().is_some());
 
     let mut routes: Vec<(Route, Kind)> = lines.iter().map(|line| (line.route, line.kind)).collect();
     routes.extend(routes_within(boxes, &bundles));
     links::draw(ctx, boxes.area, &routes);
+
+    let mut has_arrows = false;
+    if ctx.ui.stage().is_some() {
+        for line in lines.iter().filter(|line| line.is_upright()) {
+            draw_solid(ctx, line);
+            if let Some(dialed) = dialed_from_behind_routers(ctx.snapshot, boxes, &bundles[&line.groups]) {
+                draw_arrowhead(ctx, line, dialed);
+                has_arrows = true;
+            }
+        }
+    }
 
     for (position, group) in boxes.groups.iter().enumerate() {
         draw_box(ctx, group, bundles.get(&(position, position)));
@@ -87,7 +111,9 @@ pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, boxes: &Boxes, color
     let has_bare_numbers = lines.iter().any(|line| line.label.1.parse::<usize>().is_ok());
     match colors {
         Some(colors) => colors.draw_legend(ctx, legend),
-        None => legend::draw(ctx, legend, if has_bare_numbers { Lines::Counted } else { Lines::All }, &kinds),
+        None if has_bare_numbers => legend::draw(ctx, legend, Lines::Counted, &kinds),
+        None if has_arrows => legend::draw(ctx, legend, Lines::Directed, &kinds),
+        None => legend::draw(ctx, legend, Lines::All, &kinds),
     }
     ctx.mark_undrawn_links(left_out, "");
 }
@@ -98,18 +124,24 @@ fn bundles(ctx: &RenderContext<'_>, boxes: &Boxes) -> SmallMap<(usize, usize), B
     let mut bundles: SmallMap<(usize, usize), Bundle> = SmallMap::new();
     for (link, ends) in links::existing(ctx) {
         let [one, other] = [ends.0, ends.1].map(|end| boxes.group_of[end]);
-        bundles.get_or_default((one.min(other), one.max(other))).links.push((ends, kinds.of(link)));
+        let kind = match kinds.of(link) {
+            // Links between groups are often all slow, and a projector washes out their dots.
+            Kind::Slow if ctx.ui.stage().is_some() => Kind::Normal,
+            kind => kind,
+        };
+        bundles.get_or_default((one.min(other), one.max(other))).links.push((ends, kind));
     }
     bundles
 }
 
 /// Also returns the number of links for which there is no free way, or no place for a label.
-fn lines(boxes: &Boxes, bundles: &SmallMap<(usize, usize), Bundle>) -> (Vec<Line>, usize) {
+fn lines(boxes: &Boxes, bundles: &SmallMap<(usize, usize), Bundle>, is_on_stage: bool) -> (Vec<Line>, usize) {
     let mut between: Vec<_> = bundles.iter().filter(|((one, other), _)| one != other).collect();
     // A short line has the fewest places for its label.
     between.shared_sort_by_key(|((one, other), _)| distance(boxes.groups[*one].frame, boxes.groups[*other].frame));
 
     let is_terse = between.len() > MAX_WORDY_LINES;
+    let allows_slants = !is_on_stage || !is_terse || boxes.area.height >= ROOM_FOR_SLANTS;
     let mut taken: Vec<Rect> = boxes.groups.iter().map(|group| group.frame).collect();
     let mut lines = Vec::new();
     let mut left_out = 0;
@@ -120,11 +152,11 @@ fn lines(boxes: &Boxes, bundles: &SmallMap<(usize, usize), Bundle>) -> (Vec<Line
         });
 
         match line {
-            Some(line) => {
+            Some(line) if allows_slants || line.is_upright() => {
                 taken.push(line.label.0);
                 lines.push(line);
             }
-            None => left_out += bundle.links.len(),
+            _ => left_out += bundle.links.len(),
         }
     }
     (lines, left_out)
@@ -195,19 +227,82 @@ fn routes_within(boxes: &Boxes, bundles: &SmallMap<(usize, usize), Bundle>) -> V
     routes
 }
 
-/// Its lower border says how many links its nodes have among themselves, unless they have lines.
+/// Replaces the dots of an upright line, if its kind isn't told by their pattern.
+fn draw_solid(ctx: &mut RenderContext<'_>, line: &Line) {
+    if !matches!(line.kind, Kind::Normal | Kind::Hostile | Kind::Named) {
+        return;
+    }
+
+    let is_level = line.route.cell(0.0).y == line.route.cell(1.0).y;
+    let symbol = if is_level { ctx.glyphs.border.horizontal_top } else { ctx.glyphs.border.vertical_left };
+    let style = line.kind.style(ctx);
+    for cell in line.route.cells().flatten() {
+        ctx.line(Rect::new(cell.x, cell.y, 1, 1)).put(symbol, style);
+    }
+}
+
+/// The group at which all links of a bundle were dialed, if nodes behind routers have dialed them.
+fn dialed_from_behind_routers(snapshot: &Snapshot, boxes: &Boxes, bundle: &Bundle) -> Option<usize> {
+    let mut dialed = None;
+    for &((one, other), _) in &bundle.links {
+        let index = snapshot.nodes.get(other)?.index;
+        let peer = snapshot.nodes.get(one)?.peers.iter().find(|peer| peer.node == Some(index))?;
+        let (from, to) = if peer.direction == Direction::Outbound { (one, other) } else { (other, one) };
+
+        let group = boxes.group_of[to];
+        if peer.is_punched || !snapshot.nodes[from].reachability.is_behind_router() || *dialed.get_or_insert(group) != group {
+            return None;
+        }
+    }
+    dialed
+}
+
+/// In the last cell before the box of a group.
+fn draw_arrowhead(ctx: &mut RenderContext<'_>, line: &Line, group: usize) {
+    let route = if group == line.groups.1 { line.route } else { line.route.reversed() };
+    let [from, to] = [0.0, 1.0].map(|share| route.cell(share));
+    let [left, right, up, down] = ctx.glyphs.set.choose(["◀", "▶", "▲", "▼"], ["<", ">", "^", "v"]);
+
+    let (cell, symbol) = if to.x < from.x {
+        (Rect { x: to.x + 1, ..to }, left)
+    } else if to.x > from.x {
+        (Rect { x: to.x - 1, ..to }, right)
+    } else if to.y < from.y {
+        (Rect { y: to.y + 1, ..to }, up)
+    } else {
+        (Rect { y: to.y.saturating_sub(1), ..to }, down)
+    };
+    let style = ctx.theme.title;
+    ctx.line(cell).put(symbol, style);
+}
+
+/// On a stage, it also says whether all of its nodes are behind routers.
+fn title(ctx: &RenderContext<'_>, group: &Group, columns: usize) -> String {
+    let mut nodes = group.members.iter().map(|member| ctx.snapshot.nodes.get(*member));
+    let is_hidden = nodes.all(|node| node.is_some_and(|node| node.reachability.is_behind_router()));
+    let long = format!(" {}, behind NAT ", group.name);
+    if is_hidden && ctx.ui.stage().is_some() && width(&long) <= columns {
+        long
+    } else if width(&group.name) + 2 <= columns {
+        format!(" {} ", group.name)
+    } else {
+        group.name.clone()
+    }
+}
+
+/// Its lower border says how many links its nodes have among themselves. Outside of a stage, their lines are enough.
 fn draw_box(ctx: &mut RenderContext<'_>, group: &Group, within: Option<&Bundle>) {
     let first = group.members.first().and_then(|member| ctx.snapshot.nodes.get(*member));
     let style = first.map_or(ctx.theme.text, |node| ctx.name_style(&node.name));
     Block::bordered().border_set(ctx.glyphs.border).border_style(style).render(group.frame.intersection(ctx.buf.area), ctx.buf);
 
     let borders = layout::inset(group.frame);
-    let gap = if width(&group.name) + 2 <= borders.width.into() { " " } else { "" };
-    ctx.line(borders).put(&format!("{gap}{}{gap}", group.name), style.bold());
+    let title = title(ctx, group, borders.width.into());
+    ctx.line(borders).put(&title, style.bold());
 
     let texts = match within {
         None if group.members.len() > 1 => vec!["no links between them".to_owned(), "no links".to_owned()],
-        Some(bundle) if !group.is_ring => {
+        Some(bundle) if !group.is_ring || ctx.ui.stage().is_some() => {
             let labels = bundle.labels();
             std::iter::once(format!("{} inside", labels[0])).chain(labels).collect()
         }

@@ -1,0 +1,153 @@
+//! Spreads the nodes of a group over the inside of its box: on a ring, in a grid, or as bare symbols in lines.
+
+use crate::panels::topology::places::{self, Place};
+use ratatui::layout::{Margin, Rect};
+use std::f64::consts::TAU;
+
+/// The lowest ring.
+pub(super) const RING_ROWS: u16 = 5;
+/// Nobody can follow the links within a larger ring.
+const MAX_RING: usize = 10;
+/// The columns that a ring needs for each of its nodes, between the names at its sides.
+const RING_COLUMNS: u16 = 2;
+
+/// A symbol with a name.
+#[derive(Clone, Copy)]
+pub(super) struct Label {
+    pub columns: u16,
+    /// The note names it, so it keeps its name when the others lose theirs.
+    pub is_named: bool,
+}
+
+fn widest(labels: &[Label]) -> u16 {
+    labels.iter().map(|label| label.columns).max().unwrap_or(1)
+}
+
+/// The largest ring, if there is room for one that has all names and shows the links.
+pub(super) fn ring(room: Rect, labels: &[Label]) -> Option<Vec<Place>> {
+    let count = labels.len();
+    let label = widest(labels);
+    let columns = room.width.checked_sub(2 * label - 1)?;
+    if !(2..=MAX_RING).contains(&count) || room.height < RING_ROWS || columns + 1 < RING_COLUMNS * count as u16 {
+        return None;
+    }
+
+    // A cell is twice as high as wide. With an odd number of rows, the ring is the same above and below its middle.
+    let rows = ((columns * 2 / 3).clamp(RING_ROWS, room.height) - 1) | 1;
+    let places = on_ring(Rect { y: room.y + (room.height - rows) / 2, height: rows, ..room }, count, label);
+    places::are_apart(&places, Margin::new(1, 0)).then_some(places)
+}
+
+pub(super) fn on_ring(room: Rect, count: usize, label: u16) -> Vec<Place> {
+    let name = label - 1;
+    let columns = (room.width - 2 * name - 1).min(4 * room.height);
+    let left = room.x + (room.width - columns) / 2;
+
+    let mut places = Vec::new();
+    for position in 0..count {
+        let (sine, cosine) = (TAU * position as f64 / count as f64).sin_cos();
+        let x = left + (f64::from(columns - 1) * (1.0 - cosine) / 2.0).round() as u16;
+        let y = room.y + (f64::from(room.height - 1) * (1.0 - sine) / 2.0).round() as u16;
+        // Names are on the outside.
+        let start = if cosine > 0.1 { x.saturating_sub(name) } else { x };
+        places.push(Place { cell: (x, y), label: Rect::new(start, y, label, 1) });
+    }
+    places
+}
+
+/// With all names if they fit, or else with those that the note names, or else with none.
+pub(super) fn rows(room: Rect, labels: &[Label]) -> Option<Vec<Place>> {
+    if let Some(places) = grid(room, labels.len(), widest(labels)) {
+        return Some(places);
+    }
+
+    let bare = vec![1; labels.len()];
+    let named: Vec<u16> = labels.iter().map(|label| if label.is_named { label.columns } else { 1 }).collect();
+    if named != bare
+        && let Some(places) = lines(room, &named, 1).or_else(|| lines(room, &named, 0))
+    {
+        return Some(places);
+    }
+    grid(room, labels.len(), 1).or_else(|| lines(room, &bare, 0))
+}
+
+/// The grid that leaves the most room between labels of one width.
+fn grid(room: Rect, count: usize, label: u16) -> Option<Vec<Place>> {
+    let count = u16::try_from(count).ok()?;
+    let mut best: Option<(u16, u16)> = None;
+    for per_row in 1..=count.min((room.width + 1) / (label + 1)) {
+        let rows = count.div_ceil(per_row);
+        let gap = ((room.width + 1) / per_row - label).min(2 * ((room.height + 1) / rows));
+        if rows <= room.height && best.is_none_or(|(widest, _)| gap > widest) {
+            best = Some((gap, per_row));
+        }
+    }
+
+    let (_, per_row) = best?;
+    let rows = count.div_ceil(per_row);
+    let across = (room.width + 1) / per_row;
+    let down = ((room.height + 1) / rows).min(room.height.saturating_sub(1) / (rows - 1).max(1));
+    let left = room.x + (room.width - (per_row - 1) * across - label) / 2;
+    let top = room.y + (room.height - (rows - 1) * down - 1) / 2;
+    Some((0..count).map(|position| at(left + position % per_row * across, top + position / per_row * down, label)).collect())
+}
+
+/// Labels of several widths, one after the other like words.
+fn lines(room: Rect, widths: &[u16], gap: u16) -> Option<Vec<Place>> {
+    let mut places = Vec::new();
+    let mut x = room.x;
+    let mut y = room.y;
+    for &columns in widths {
+        if x.saturating_add(columns) > room.right() {
+            x = room.x;
+            y += 1;
+        }
+        if columns > room.width || y >= room.bottom() {
+            return None;
+        }
+
+        places.push(at(x, y, columns));
+        // A name never touches the next symbol.
+        x = x.saturating_add(columns + gap.max(u16::from(columns > 1)));
+    }
+    Some(places)
+}
+
+const fn at(x: u16, y: u16, columns: u16) -> Place {
+    Place { cell: (x, y), label: Rect { x, y, width: columns, height: 1 } }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn labels(count: usize, named: usize) -> Vec<Label> {
+        (0..count).map(|position| Label { columns: 5, is_named: position == named }).collect()
+    }
+
+    #[test]
+    fn named_node_keeps_its_name_when_the_others_lose_theirs() {
+        let places = rows(Rect::new(3, 2, 11, 1), &labels(6, 4)).unwrap();
+        assert_eq!(places.iter().map(|place| place.label.width).collect::<Vec<_>>(), [1, 1, 1, 1, 5, 1]);
+    }
+
+    #[test]
+    fn grid_spreads_over_a_large_box() {
+        let places = rows(Rect::new(0, 0, 39, 11), &labels(12, 0)).unwrap();
+        let covered = places.iter().fold(places[0].label, |all, place| all.union(place.label));
+        assert!(covered.width >= 30 && covered.height >= 9, "{covered:?}");
+    }
+
+    #[test]
+    fn labels_stay_inside_and_apart() {
+        for (width, height) in (0..45).flat_map(|width| (0..14).map(move |height| (width, height))) {
+            let room = Rect::new(2, 1, width, height);
+            for count in [1, 2, 3, 8, 10, 21] {
+                for places in [ring(room, &labels(count, 1)), rows(room, &labels(count, 1))].into_iter().flatten() {
+                    assert!(places.iter().all(|place| place.label.intersection(room) == place.label), "{room:?}: {places:?}");
+                    assert!(places::are_apart(&places, Margin::new(0, 0)), "{room:?}: {places:?}");
+                }
+            }
+        }
+    }
+}
