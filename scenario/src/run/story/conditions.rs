@@ -98,7 +98,7 @@ fn occurrence_of(trigger: &Trigger, &NodeEvent { node, ref event, .. }: &NodeEve
         (When::Penalty, Event::Reputation { peer, delta: ..0, value, reason, .. })
             if i128::from(*value) <= -100 * i128::from(at_least) =>
         {
-            seen(pair(judged(peer)?, node).with(Reason, reason).with(Reputation, value / 100))
+            seen(pair(judged(peer)?, node).with(Reason, reason).with(Reputation, (f64::from(*value) / 100.0).round() as i32))
         }
         (When::Ban, Event::Banned { peer, reason, .. }) => seen(pair(judged(peer)?, node).with(Reason, reason)),
         (When::Confirmed | When::Reversed, Event::Payment { id, transfer, status, is_received: true, .. }) => {

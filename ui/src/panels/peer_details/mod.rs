@@ -19,7 +19,7 @@ use std::cmp::Reverse;
 use std::time::Duration;
 
 /// Nodes disconnect from peers with this reputation (see section 11 of the protocol).
-const DISCONNECT_REPUTATION: f64 = -20.0;
+pub(crate) const DISCONNECT_REPUTATION: f64 = -20.0;
 /// Round trips from which on a ping is slow, and very slow.
 const SLOW_PING: Duration = Duration::from_millis(500);
 const VERY_SLOW_PING: Duration = Duration::from_secs(2);

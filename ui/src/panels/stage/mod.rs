@@ -50,7 +50,7 @@ fn draw_panel(ctx: &mut RenderContext<'_>, area: Rect, stage: &Stage, panel: &St
         StagePanel::Figures { title, show } => figures::draw(ctx, area, stage, title.as_deref(), show),
         StagePanel::Curve { figure, beside } => curve::draw(ctx, area, stage, *figure, *beside),
         StagePanel::Mempool => mempool::draw(ctx, area, stage),
-        StagePanel::Peers if let Some(node) = subject(ctx, stage) => peers::draw(ctx, area, node),
+        StagePanel::Peers if let Some(node) = subject(ctx, stage) => peers::draw(ctx, area, stage, node),
         StagePanel::Download if let Some(node) = subject(ctx, stage) => download::draw(ctx, area, node),
         StagePanel::Block { mark } => block::draw(ctx, area, *mark),
         StagePanel::Conversation { node, peer } => conversation::draw_on_stage(ctx, area, *node, *peer),

@@ -3,52 +3,278 @@
 use super::{bars, frame};
 use crate::canvas::layout;
 use crate::canvas::line_writer::width;
-use crate::panels::peer_details::reputation_style;
+use crate::panels::peer_details::{DISCONNECT_REPUTATION, reputation_style};
+use crate::panels::topology::counts;
 use crate::state::RenderContext;
 use ratatui::layout::Rect;
+use ratatui::style::Style;
 use rumormill_node::shared_sort::SharedSort;
-use rumormill_scenario::state::model::{Node, Peer};
+use rumormill_scenario::preset::{Stage, Subject};
+use rumormill_scenario::state::model::{Ban, Node, Peer};
 use rumormill_scenario::values::format;
 
 /// Columns of a number with the gaps around it.
-const NUMBER: usize = 6;
+const NUMBER: u16 = 7;
 /// Columns of what an adversary is called.
-const ROLE: usize = 10;
+const ROLE: u16 = 10;
 /// Bytes per second. Less does not fill a bar, so that pings do not look like a flood.
-const MIN_SCALE: u64 = 10_000;
+const MIN_RATE: u64 = 10_000;
+/// The least reputation that fills a bar. It is a little beyond the limit for a connection, so that this is in sight.
+const MIN_REPUTATION: f64 = 25.0;
+/// The most rows from one peer to the next.
+const MAX_STEP: u16 = 5;
+const TITLE: &str = "Peers of ";
 
-pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, node: &Node) {
-    let (theme, snapshot) = (ctx.theme, ctx.snapshot);
-    let behind = |peer: &Peer| peer.node.and_then(|index| snapshot.node(index));
-    let mut peers: Vec<_> = node.peers.iter().filter(|peer| peer.is_ready).collect();
-    peers.shared_sort_by_key(|peer| (behind(peer).is_none_or(|node| node.adversary.is_none()), peer.node));
-    let note = match snapshot.adversary_peers(node) {
-        0 => format::plural(peers.len() as u64, "peer", "peers"),
+enum Row<'a> {
+    Ban(&'a Ban),
+    Peer(&'a Peer),
+}
+
+/// The columns of the table, each with the rows of all peers.
+struct Table {
+    head: Rect,
+    names: Rect,
+    roles: Rect,
+    reputations: Rect,
+    numbers: Rect,
+    rates: Rect,
+    /// Rows from one peer to the next, and those of its bars.
+    step: u16,
+    thickness: u16,
+}
+
+impl Table {
+    fn new(area: Rect, rows: usize, longest_name: usize) -> Self {
+        let (head, list) = layout::top(area, 1);
+        let step = (usize::from(list.height) / rows.max(1)).clamp(1, MAX_STEP.into()) as u16;
+
+        let (names, rest) = layout::left(list, longest_name.min(usize::from(list.width / 3)) as u16 + 4);
+        let (roles, rest) = layout::left(rest, ROLE);
+        let (reputations, rest) = layout::left(rest, rest.width.saturating_sub(NUMBER + format::RATE_WIDTH as u16 + 1) / 2);
+        let (numbers, rates) = layout::left(rest, NUMBER);
+        Self { head, names, roles, reputations, numbers, rates, step, thickness: (step - 1).max(1) }
+    }
+
+    fn capacity(&self) -> usize {
+        (self.names.height / self.step).into()
+    }
+
+    /// The rows of a peer's bar in a column. The gap between two peers is above it.
+    fn bar(&self, column: Rect, position: usize) -> Rect {
+        let above = position as u16 * self.step + self.step - self.thickness;
+        layout::top(layout::top(column, above).1, self.thickness).0
+    }
+
+    /// The row of a peer's text in a column.
+    fn text(&self, column: Rect, position: usize) -> Rect {
+        layout::row(self.bar(column, position), usize::from((self.thickness - 1) / 2))
+    }
+}
+
+/// What the ends of the bars stand for.
+struct Scale {
+    reputation: f64,
+    rate: u64,
+}
+
+impl Scale {
+    /// The cells from zero to a reputation, in a column that has zero in its middle.
+    fn cells(&self, reputation: f64, column: Rect) -> u16 {
+        let half = column.width.saturating_sub(1) / 2;
+        ((reputation.abs() / self.reputation * f64::from(half)).ceil() as u16).min(half)
+    }
+}
+
+/// A note about an honest node and a peer that it has or has banned is shown from that node's side. Any other is about the `selected` one.
+fn viewpoint<'a>(ctx: &RenderContext<'a>, stage: &Stage, selected: &'a Node) -> &'a Node {
+    // The mentions of the stage outlast the pause, so the panel stays with its node until the next note.
+    let mut named = Vec::new();
+    for mention in &stage.mentions {
+        if let Subject::Node(index) = mention.subject {
+            named.extend(ctx.snapshot.node(index));
+        }
+    }
+
+    let judge = named.iter().find(|node| node.adversary.is_none() && named.iter().any(|other| knows(node, other)));
+    judge.copied().unwrap_or(selected)
+}
+
+fn knows(node: &Node, other: &Node) -> bool {
+    node.peers.iter().any(|peer| peer.node == Some(other.index)) || node.bans.iter().any(|ban| ban.id == other.id)
+}
+
+impl<'a> Row<'a> {
+    fn name(&self) -> &'a str {
+        match self {
+            Self::Ban(ban) => &ban.name,
+            Self::Peer(peer) => &peer.name,
+        }
+    }
+
+    fn node<'s>(&self, ctx: &RenderContext<'s>) -> Option<&'s Node> {
+        match self {
+            Self::Ban(ban) => ctx.snapshot.nodes.iter().find(|node| node.id == ban.id),
+            Self::Peer(peer) => ctx.snapshot.node(peer.node?),
+        }
+    }
+
+    /// Those that the note names come first, so that they are never cut off. Bans and adversaries follow.
+    fn rank(&self, ctx: &RenderContext<'_>) -> (u8, Option<u32>) {
+        let node = self.node(ctx);
+        let rank = match node {
+            Some(node) if ctx.spotlight.names(&Subject::Node(node.index)) => 0,
+            _ if matches!(self, Self::Ban(_)) => 1,
+            Some(node) if node.adversary.is_some() => 2,
+            _ => 3,
+        };
+        (rank, node.map(|node| node.index))
+    }
+}
+
+pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, stage: &Stage, selected: &Node) {
+    let node = viewpoint(ctx, stage, selected);
+    let peers: Vec<&Peer> = node.peers.iter().filter(|peer| peer.is_ready).collect();
+    let inside = draw_frame(ctx, area, node, peers.len());
+
+    let mut rows: Vec<Row<'_>> = node.bans.iter().map(Row::Ban).chain(peers.iter().copied().map(Row::Peer)).collect();
+    rows.shared_sort_by_key(|row| row.rank(ctx));
+    let table = Table::new(inside, rows.len(), rows.iter().map(|row| width(row.name())).max().unwrap_or(0));
+    let scale = Scale {
+        reputation: peers.iter().map(|peer| peer.reputation.abs()).fold(MIN_REPUTATION, f64::max),
+        rate: peers.iter().map(|peer| peer.rate.0).fold(MIN_RATE, u64::max),
+    };
+
+    ctx.mark_cut(&(0..table.capacity().min(rows.len())), rows.len());
+    rows.truncate(table.capacity());
+    draw_axes(ctx, &table, &scale, rows.len());
+    for (position, row) in rows.iter().enumerate() {
+        let style = draw_name(ctx, table.text(table.names, position), row);
+        match row {
+            Row::Ban(ban) => draw_ban(ctx, &table, position, ban),
+            Row::Peer(peer) => {
+                draw_role(ctx, table.text(table.roles, position), row.node(ctx));
+                draw_reputation(ctx, &table, position, peer.reputation.round(), &scale);
+                draw_rate(ctx, &table, position, (!node.lacks_rates).then_some(peer.rate.0), &scale, style);
+            }
+        }
+    }
+}
+
+fn draw_frame(ctx: &mut RenderContext<'_>, area: Rect, node: &Node, peers: usize) -> Rect {
+    let counted = format::plural(peers as u64, "peer", "peers");
+    let note = match ctx.snapshot.adversary_peers(node) {
+        0 => counted.clone(),
         hostile => format!("{hostile} of {} hostile", node.peers.len()),
     };
-    let (head, list) = layout::top(frame(ctx, area, &format!("Peers of {}", node.name), &note), 1);
-    let names = peers.iter().map(|peer| &peer.name).chain(node.bans.iter().map(|ban| &ban.name));
-    let names = names.map(|name| width(name)).max().unwrap_or(0) + 4;
-    let columns = usize::from(list.width).saturating_sub(names + ROLE + NUMBER + format::RATE_WIDTH + 1) / 2;
-    ctx.line(head).skip(names + ROLE).left(columns + NUMBER, "reputation", theme.label).put("sends", theme.label);
-    let step = 1 + usize::from(usize::from(list.height) >= 2 * (peers.len() + node.bans.len()));
-    let mut rows = (step - 1..).step_by(step).map(|row| layout::row(list, row));
-    for (ban, row) in node.bans.iter().zip(&mut rows) {
-        let text =
-            format!("banned for {} more: {}", format::duration(ban.until.saturating_sub(snapshot.clock.elapsed)), ban.reason);
-        let symbol = ctx.glyphs.down;
-        ctx.line(row).put(symbol, theme.bad).skip(1).left(names - 2, &ban.name, theme.bad.bold()).put(&text, theme.bad);
+    let inside = frame(ctx, area, &format!("{TITLE}{}", node.name), &note);
+
+    let name = layout::left(layout::inset(ctx.last_frame.title), TITLE.len() as u16).1;
+    if usize::from(name.width) == width(&node.name) {
+        let style = ctx.spot(&Subject::Node(node.index), ctx.theme.title);
+        ctx.line(name).put(&node.name, style);
     }
-    let busiest = peers.iter().map(|peer| peer.rate.0).fold(MIN_SCALE, u64::max);
-    for (peer, row) in peers.iter().zip(rows) {
-        let (symbol, style) = behind(peer).map_or((ctx.glyphs.ok, theme.text), |node| ctx.node_symbol(node));
-        let role = behind(peer).and_then(|node| node.adversary.as_deref());
-        let (judged, traffic) = (reputation_style(theme, peer.reputation), bars::filled(ctx, peer.rate.0, busiest, columns));
-        let mut writer = ctx.line(row);
-        writer.put(symbol, style).skip(1).left(names - 2, &peer.name, style.bold());
-        writer.left(ROLE, role.map_or("honest", |_| "attacker"), if role.is_some() { theme.bad } else { theme.label });
-        writer.centered_bar(columns, peer.reputation.round() / 100.0, judged, theme.border).column(names + ROLE + columns);
-        writer.right(NUMBER - 2, &format!("{}", peer.reputation.round() as i64), judged).skip(2);
-        writer.put(&traffic, style).skip(1).put(&format::rate(peer.rate.0), theme.text);
+
+    let count = layout::inset(ctx.last_frame.note);
+    if !count.is_empty() && counts::node_with_named_peers(ctx).is_some_and(|counted| counted.index == node.index) {
+        let style = ctx.spot_value(&counted, ctx.theme.accent);
+        ctx.line(count).put(&note, style);
+    }
+    inside
+}
+
+/// The titles of the columns, and lines at a reputation of zero and at the one that ends a connection.
+fn draw_axes(ctx: &mut RenderContext<'_>, table: &Table, scale: &Scale, rows: usize) {
+    let theme = ctx.theme;
+    let [zero, limit] = ctx.glyphs.set.choose(["│", "┊"], ["|", ":"]);
+    let column = layout::top(table.reputations, rows as u16 * table.step).0;
+    let middle = column.width / 2;
+    let to_limit = middle - scale.cells(DISCONNECT_REPUTATION, column);
+    for row in column.rows() {
+        ctx.line(row).skip(to_limit.into()).put(limit, theme.bad.not_bold());
+        ctx.line(row).skip(middle.into()).put(zero, theme.border);
+    }
+
+    // The name of the limit ends above its line.
+    let mut head = ctx.line(table.head);
+    let start = usize::from(column.x - table.head.x);
+    head.right(start + usize::from(to_limit) + 1, "dropped below", theme.bad.not_bold());
+    head.skip(1).column(start + usize::from(middle)).put("reputation", theme.label);
+    head.skip(1).column(usize::from(table.rates.x - table.head.x)).put("sends", theme.label);
+}
+
+/// Returns the style of the row's node.
+fn draw_name(ctx: &mut RenderContext<'_>, area: Rect, row: &Row<'_>) -> Style {
+    let node = row.node(ctx);
+    let (symbol, style) = match (row, node) {
+        (Row::Ban(_), _) => (ctx.glyphs.down, ctx.theme.bad),
+        (_, Some(node)) => ctx.node_symbol(node),
+        (_, None) => (ctx.glyphs.ok, ctx.theme.text),
+    };
+    let name_style = match node {
+        Some(node) if width(row.name()) + 2 <= area.width.into() => ctx.spot(&Subject::Node(node.index), style.bold()),
+        _ => style.bold(),
+    };
+    ctx.line(area).put(symbol, style).skip(1).put(row.name(), name_style);
+    style
+}
+
+fn draw_ban(ctx: &mut RenderContext<'_>, table: &Table, position: usize, ban: &Ban) {
+    let left = format::duration(ban.until.saturating_sub(ctx.snapshot.clock.elapsed));
+    let style = ctx.theme.bad;
+    let columns = table.roles.union(table.rates);
+    ctx.clear(table.bar(columns, position));
+    ctx.line(table.text(columns, position)).put(&format!("banned for {left} more: {}", ban.reason), style);
+}
+
+fn draw_role(ctx: &mut RenderContext<'_>, area: Rect, node: Option<&Node>) {
+    let is_adversary = node.is_some_and(|node| node.adversary.is_some());
+    let (role, style) = if is_adversary { ("attacker", ctx.theme.bad) } else { ("honest", ctx.theme.label) };
+    ctx.line(area).put(role, style);
+}
+
+fn draw_reputation(ctx: &mut RenderContext<'_>, table: &Table, position: usize, reputation: f64, scale: &Scale) {
+    let style = reputation_style(ctx.theme, reputation);
+    let area = table.bar(table.reputations, position);
+    let cells = scale.cells(reputation, area);
+    let start = if reputation < 0.0 { area.width / 2 - cells } else { area.width / 2 + 1 };
+    let bar = bars::filled(ctx, cells.into(), cells.into(), cells.into());
+    draw_bar(ctx, layout::left(area, start).1, &bar, style);
+
+    let number = (reputation as i64).to_string();
+    let style = ctx.spot_value(&number, style);
+    ctx.line(table.text(table.numbers, position)).right(usize::from(NUMBER) - 2, &number, style);
+}
+
+/// `rate` is `None` until it has been measured.
+fn draw_rate(ctx: &mut RenderContext<'_>, table: &Table, position: usize, rate: Option<u64>, scale: &Scale, style: Style) {
+    let theme = ctx.theme;
+    let row = table.text(table.rates, position);
+    let Some(rate) = rate else { return ctx.placeholder(row, "not measured yet") };
+
+    let bar = bars::filled(ctx, rate, scale.rate, usize::from(row.width).saturating_sub(format::RATE_WIDTH + 1));
+    draw_bar(ctx, table.bar(table.rates, position), &bar, style);
+    ctx.line(row).skip(width(&bar) + 1).put(&format::rate(rate), theme.text);
+}
+
+/// Repeats the cells of a bar in each row, without gaps between the rows.
+fn draw_bar(ctx: &mut RenderContext<'_>, area: Rect, bar: &str, style: Style) {
+    let solid = bar.replace('▆', "█").replace('▖', "▌");
+    for row in area.rows() {
+        ctx.line(row).put(if area.height > 1 { &solid } else { bar }, style);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn rows_and_bars_grow_with_the_panel() {
+        for (height, step, thickness) in [(4, 1, 1), (8, 2, 1), (13, 4, 3), (40, 5, 4)] {
+            let table = Table::new(Rect::new(1, 2, 78, height), 3, 6);
+            assert_eq!((table.step, table.thickness), (step, thickness));
+            assert_eq!(table.bar(table.rates, 2).height, thickness, "the last peer has room");
+            assert_eq!(table.rates.right(), 79);
+        }
     }
 }
