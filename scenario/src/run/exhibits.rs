@@ -72,7 +72,19 @@ fn first_punch(backend: &mut dyn Backend, facts: &RunFacts) -> Option<HolePunch>
         |it: &&Captured| it.is_sent && it.at <= first.introduced && matches!(it.message, Message::GetIntroduction { .. });
     let requested = with_via.iter().rfind(is_request)?.at;
 
-    Some(HolePunch { sides: [first, second], via: facts.index(&punch.via)?, requested, handshake: [sent, answered] })
+    let via = facts.index(&punch.via)?;
+    let blocked_dial = blocked_dial(&messages(backend, via, initiator_id), requested);
+    Some(HolePunch { sides: [first, second], via, requested, handshake: [sent, answered], blocked_dial })
+}
+
+/// When a node last dialed a peer in vain before a moment. It dials as soon as the peer asks whether it can be reached.
+fn blocked_dial(with_peer: &[Captured], before: Duration) -> Option<Duration> {
+    let answer =
+        with_peer.iter().rfind(|it| it.is_sent && matches!(it.message, Message::AddressChecked { reachable: false, .. }))?;
+    let before = before.min(answer.at);
+    let question =
+        with_peer.iter().rfind(|it| !it.is_sent && it.at <= before && matches!(it.message, Message::CheckAddress { .. }))?;
+    Some(question.at)
 }
 
 /// The last introduction to `other` that a node received before a moment.

@@ -18,6 +18,9 @@ pub struct HolePunch {
     pub requested: Duration,
     /// When it sent its handshake over the new connection, and when it got the answer.
     pub handshake: [Duration; 2],
+    /// When `via` tried to dial the first node, if it has reported that it didn't get through.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub blocked_dial: Option<Duration>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]

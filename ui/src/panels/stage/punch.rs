@@ -6,7 +6,7 @@ use crate::canvas::line_writer::width;
 use crate::state::RenderContext;
 use ratatui::layout::Rect;
 use ratatui::style::Style;
-use rumormill_scenario::preset::{HolePunch, PunchPhase};
+use rumormill_scenario::preset::{HolePunch, PunchPhase, Subject};
 use rumormill_scenario::values::format;
 use std::time::Duration;
 
@@ -16,7 +16,9 @@ const TIME: u16 = 8;
 const TO_ROUTER: u16 = 4;
 /// Rows of the names and the addresses.
 const HEAD: u16 = 2;
-const MESSAGES: u16 = 7;
+/// The rows of the messages begin a new paragraph at these positions: the blocked dial, and then each phase.
+const PARAGRAPHS: [u16; 5] = [0, 1, 2, 4, 6];
+const MESSAGES: u16 = 8;
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Party {
@@ -43,6 +45,8 @@ struct Lanes {
     body: Rect,
     /// Rows from one message to the next.
     step: u16,
+    /// Further rows before a paragraph.
+    gap: u16,
 }
 
 impl Lanes {
@@ -51,17 +55,20 @@ impl Lanes {
         let right = area.right().saturating_sub(1).max(left);
         let middle = left.midpoint(right);
         let (head, body) = layout::top(area, HEAD);
+        let step = (body.height / MESSAGES).clamp(1, 3);
         Self {
             nodes: [left, middle, right],
             routers: [(left + TO_ROUTER).min(middle), right.saturating_sub(TO_ROUTER).max(middle)],
             head,
             body,
-            step: (body.height / MESSAGES).clamp(1, 3),
+            step,
+            gap: (body.height.saturating_sub(step * MESSAGES) / PARAGRAPHS.len() as u16).min(2),
         }
     }
 
     fn row(&self, message: usize) -> Rect {
-        layout::row(self.body, (message + 1) * usize::from(self.step) - 1)
+        let paragraphs = PARAGRAPHS.iter().filter(|start| usize::from(**start) <= message).count();
+        layout::row(self.body, (message + 1) * usize::from(self.step) - 1 + paragraphs * usize::from(self.gap))
     }
 
     /// The part of a row that is in the open Internet, on the side of the node behind a router that a message leaves or reaches.
@@ -79,15 +86,16 @@ fn span(row: Rect, from: u16, to: u16) -> Rect {
     Rect { x: from, width: to.saturating_sub(from), ..row }
 }
 
-fn arrows(punch: &HolePunch, [first, second]: [&str; 2]) -> [Arrow; MESSAGES as usize] {
+/// All messages after the blocked dial.
+fn arrows(punch: &HolePunch, [first, second]: [&str; 2]) -> [Arrow; MESSAGES as usize - 1] {
     use Party::{First, Second, Via};
     use PunchPhase::{Dial, Handshake, Introduction, Request};
     let arrow = |phase, at, from, to, label: &str| Arrow { phase, at, from, to, label: label.to_owned() };
     let [one, other] = punch.sides;
     [
         arrow(Request, punch.requested, First, Via, "get-introduction"),
-        arrow(Introduction, one.introduced, Via, First, &format!("introduce: dial {second}")),
-        arrow(Introduction, other.introduced, Via, Second, &format!("introduce: dial {first}")),
+        arrow(Introduction, one.introduced, Via, First, &format!("introduce: {}", one.target)),
+        arrow(Introduction, other.introduced, Via, Second, &format!("introduce: {}", other.target)),
         arrow(Dial, one.dialed, First, Second, &format!("dials {second}")),
         arrow(Dial, other.dialed, Second, First, &format!("dials {first}")),
         arrow(Handshake, punch.handshake[0], First, Second, "handshake"),
@@ -101,37 +109,65 @@ pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, punch: Option<&HoleP
     let Some(punch) = punch else { return ctx.placeholder(inside, "no node has punched a hole yet") };
     let theme = ctx.theme;
     let lanes = Lanes::new(inside);
-    let [first, via, second] = [punch.sides[0].node, punch.via, punch.sides[1].node].map(|node| ctx.snapshot.node_name(node));
+    let [first, second] = punch.sides.map(|side| ctx.snapshot.node_name(side.node));
 
-    draw_head(ctx, &lanes, punch, [&first, &via, &second]);
+    draw_head(ctx, &lanes, punch);
     for row in lanes.body.rows() {
         draw_lifelines(ctx, row, &lanes);
     }
 
+    if let Some(at) = punch.blocked_dial {
+        draw_blocked_dial(ctx, &lanes, at, &first);
+    }
+
     let shown = arrows(punch, [&first, &second]).into_iter().filter(|arrow| until.is_none_or(|until| arrow.phase <= until));
     for (position, arrow) in shown.enumerate() {
-        let row = lanes.row(position);
+        let row = lanes.row(position + 1);
         let style = if until.is_none_or(|until| arrow.phase == until) { theme.accent.bold() } else { theme.text };
         ctx.line(row).put(&format::seconds(arrow.at), theme.label);
         draw_arrow(ctx, row, &lanes, &arrow, style);
     }
 }
 
-fn draw_head(ctx: &mut RenderContext<'_>, lanes: &Lanes, punch: &HolePunch, [first, via, second]: [&str; 3]) {
+/// Its line ends at the router.
+fn draw_blocked_dial(ctx: &mut RenderContext<'_>, lanes: &Lanes, at: Duration, name: &str) {
+    let theme = ctx.theme;
+    let row = lanes.row(0);
+    let [line, to_left] = ctx.glyphs.set.choose(["─", "◀"], ["-", "<"]);
+    let blocked = ctx.glyphs.down;
+    ctx.line(row).put(&format::seconds(at), theme.label);
+
+    let way = span(row, lanes.routers[0] + 1, lanes.nodes[Party::Via as usize]);
+    let shaft = line.repeat(usize::from(way.width).saturating_sub(2));
+    ctx.line(way).put(&format!("{blocked}{to_left}{shaft}"), theme.bad);
+
+    let label = format!(" dials {name}: blocked ");
+    ctx.line(way).skip((usize::from(way.width).saturating_sub(width(&label)) / 2).max(2)).put(&label, theme.bad);
+}
+
+/// Writes the name of a node between two other texts. `place` says how many of the spare columns come before them.
+fn draw_party(ctx: &mut RenderContext<'_>, area: Rect, node: u32, [before, after]: [&str; 2], place: fn(usize) -> usize) {
+    let title = ctx.theme.title;
+    let name = ctx.snapshot.node_name(node);
+    let spare = usize::from(area.width).checked_sub(width(before) + width(&name) + width(after));
+    let style = if spare.is_some() && !area.is_empty() { ctx.spot(&Subject::Node(node), title) } else { title };
+    ctx.line(area).skip(place(spare.unwrap_or(0))).put(before, title).put(&name, style).put(after, title);
+}
+
+fn draw_head(ctx: &mut RenderContext<'_>, lanes: &Lanes, punch: &HolePunch) {
     let theme = ctx.theme;
     let [left, middle, right] = lanes.nodes;
     let home = ctx.glyphs.router;
 
     let names = layout::row(lanes.head, 0);
-    let public = format!("{via}, public");
-    let last = format!("{second} {home}");
-    ctx.line(span(names, left, middle)).put(&format!("{home} {first}"), theme.title);
-    ctx.line(span(names, middle.saturating_sub(width(&public) as u16 / 2), right)).put(&public, theme.title);
-    ctx.line(span(names, middle, right + 1)).end_at(width(&last)).put(&last, theme.title);
+    let third = (right - left) / 3;
+    draw_party(ctx, span(names, left, left + third), punch.sides[0].node, [&format!("{home} "), ""], |_| 0);
+    draw_party(ctx, span(names, left + third, right + 1 - third), punch.via, ["", ", public"], |spare| spare / 2);
+    draw_party(ctx, span(names, right + 1 - third, right + 1), punch.sides[1].node, ["", &format!(" {home}")], |spare| spare);
 
     // Each node is told the address of the other one's router.
     let routers = layout::row(lanes.head, 1);
-    let [near, far] = [1, 0].map(|side| format!("NAT router {}", punch.sides[side].target.ip()));
+    let [near, far] = [1, 0].map(|side| format!("NAT router {}", punch.sides[side].target));
     ctx.line(span(routers, lanes.routers[0], middle)).put(&near, theme.warn);
     ctx.line(span(routers, middle + 1, lanes.routers[1] + 1)).end_at(width(&far)).put(&far, theme.warn);
 }
@@ -178,7 +214,7 @@ mod tests {
 
     #[test]
     fn all_messages_fit_and_spread_out_where_they_can() {
-        for (rows, step) in [(9, 1), (16, 2), (40, 3)] {
+        for (rows, step) in [(10, 1), (16, 1), (18, 2), (40, 3)] {
             let lanes = Lanes::new(Rect::new(1, 0, 78, rows));
             assert_eq!(lanes.step, step);
             assert!(!lanes.row(usize::from(MESSAGES) - 1).is_empty());
