@@ -135,7 +135,7 @@ mod demos_play {
 
         fee_market: "fee-market" shows ["have to wait", "alice pays shop, fee 0.01", "bob pays shop, fee 2.00"];
 
-        world: "world" shows ["europe", "stale blocks"];
+        world: "world" shows ["europe", "on the slowest link"];
 
         thousand: "thousand" shows ["miner", "3 hops"];
 
@@ -145,7 +145,7 @@ mod demos_play {
 
         eclipse: "eclipse" shows ["3 of 3 hostile", "height of victim"];
 
-        behind_routers: "behind-routers" shows ["NAT router", "introduce", "handshake-ack"];
+        behind_routers: "behind-routers" shows ["NAT router", "blocked", "introduce", "handshake-ack"];
 
         tristream: "tristream" shows ["slow", "medium", "fast", "work", "dropped"];
 

@@ -3,6 +3,7 @@
 mod causes;
 mod controls;
 mod decks;
+mod networks;
 mod presenter;
 mod screens;
 mod subjects;

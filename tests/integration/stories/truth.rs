@@ -103,6 +103,8 @@ const STATEMENTS: &[Statement] = &[
     ("this is no 51% attack", |run| hostile_power(run) <= 50),
     ("hasn't taken back a single payment", |run| !has_reversal(run)),
     ("The pool has published its branch", |run| !run.reorgs.is_empty()),
+    // The first burst that finds a peer comes after a tenth of a second.
+    ("All is still quiet", |run| run.clock.elapsed.as_millis() < 100),
     ("it's eclipsed", |run| has_only_hostile_peers(run) && subject(run).lag <= 1),
     ("all it sees is silence", |run| has_only_hostile_peers(run) && subject(run).lag > 1),
     ("no public node is left", |run| running(run).all(|node| node.group.as_deref() != Some("public"))),

@@ -1,0 +1,69 @@
+//! The network, peers and punch panels agree with the note above them.
+
+use super::demo;
+use super::presenter::{DESKTOP, PROJECTOR, Presenter};
+use ratatui::buffer::Buffer;
+use ratatui::layout::Rect;
+use std::time::Duration;
+
+/// The first row below the panels has whatever none of them has shown.
+fn leftovers(presenter: &mut Presenter) -> String {
+    presenter.drawing(PROJECTOR).lines().nth_back(1).unwrap().trim().to_owned()
+}
+
+#[test]
+fn no_frame_of_a_slide_replays_an_earlier_moment() {
+    let mut presenter = Presenter::of_demo(&demo("double-spend", &["stage = [{ panel = 'network' }]", "main_panel = 'network'"]));
+    let mut with_network = 0;
+    while !presenter.is_at_end() {
+        presenter.next();
+        for _ in 0..8 {
+            let mut buffer = Buffer::empty(Rect::new(0, 0, DESKTOP.0, DESKTOP.1));
+            presenter.app.draw(buffer.area, &mut buffer);
+            let frame = presenter.app.text(&buffer);
+
+            assert!(!frame.contains("does not have it yet") && !frame.contains("slow motion"), "{frame}");
+            with_network += usize::from(frame.contains("Network"));
+            presenter.app.animate(Duration::from_millis(250));
+        }
+    }
+    assert!(with_network > 0);
+}
+
+#[test]
+fn named_node_has_a_label_in_every_picture_of_the_network() {
+    for (name, node) in [("world", "n17"), ("eclipse", "n22"), ("small-world-50", "n31"), ("thousand", "n150")] {
+        let timeline = format!("timeline = [{{ at = '1s', pause = true, note = 'Look at {node}.' }}]");
+        let panels = "stage = [{ panel = 'network' }, { panel = 'figures', show = ['stale'] }]";
+        let mut presenter = Presenter::of_demo(&demo(name, &[&timeline, panels, "main_panel = 'network'"]));
+
+        assert!(presenter.marked(PROJECTOR).contains(node), "{}", presenter.drawing(PROJECTOR));
+        assert!(!leftovers(&mut presenter).contains(node), "{}", presenter.drawing(PROJECTOR));
+    }
+}
+
+#[test]
+fn peers_are_those_of_the_node_that_the_note_is_about() {
+    let mut presenter = Presenter::of_demo(&demo("spam", &[]));
+    for words in ["has cut the reputation", "has banned"] {
+        presenter.go_to(words);
+        let note = presenter.note();
+        let judge = note.split(' ').next().unwrap();
+        assert_ne!(judge, "n0", "the story selects that node anyway");
+
+        let picture = presenter.picture(PROJECTOR);
+        assert!(picture.contains(&format!("Peers of {judge} ")), "{note}\n{picture}");
+        assert_eq!(leftovers(&mut presenter), "", "{picture}");
+    }
+}
+
+#[test]
+fn dial_bounces_off_the_router_before_the_hole_punch() {
+    let mut presenter = Presenter::of_demo(&demo("behind-routers", &[]));
+    presenter.go_to("can't be dialed");
+    let punch = presenter.shown().stage.as_ref().unwrap().punch.clone().unwrap();
+    assert!(punch.blocked_dial.unwrap() < punch.requested);
+
+    let picture = presenter.picture(PROJECTOR);
+    assert!(picture.contains(": blocked") && picture.contains(&punch.sides[0].target.to_string()), "{picture}");
+}
