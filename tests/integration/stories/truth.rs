@@ -117,6 +117,9 @@ const STATEMENTS: &[Statement] = &[
     ("alice's payment is still pending", |run| {
         run.payments.iter().any(|payment| payment.status.is_waiting() && run.account_name(&payment.transfer.from) == "alice")
     }),
+    ("have both paid the shop", |run| {
+        ["alice", "bob"].iter().all(|name| run.payments.iter().any(|payment| run.account_name(&payment.transfer.from) == *name))
+    }),
     ("Stale blocks are the price of distance", |run| run.faults.is_empty()),
 ];
 
@@ -243,11 +246,17 @@ fn all_demos_stay_true_under_interference() {
 #[test]
 fn payments_shown_as_waiting_are_in_no_block() {
     let mut presenter = Presenter::of_demo(&demo("fee-market", &[]));
-    presenter.go_to("is still pending");
+    presenter.go_to("What about alice?");
 
-    // A payer that lacks the last block still counts its payments in it as pending.
-    let tips: BTreeSet<_> = presenter.shown().nodes.iter().map(|node| &node.tip).collect();
-    assert_eq!(tips.len(), 1, "{tips:?}");
+    // A node that lacks the last block still reports the payments in it as pending.
+    let run = presenter.shown();
+    let last_block = run.chain.last().unwrap().transfers.clone().unwrap();
+    let reported: Vec<_> = run.payments.iter().filter(|payment| payment.status.is_waiting()).collect();
+    let pending = reported.iter().filter(|payment| !last_block.contains(&payment.transfer)).count();
+    assert!(pending < reported.len(), "all nodes have the block already");
+
+    let screen = presenter.screen(PROJECTOR);
+    assert!(screen.contains(&format!(" {pending} pending")), "{pending} are pending:\n{screen}");
 }
 
 #[test]

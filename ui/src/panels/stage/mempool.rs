@@ -11,7 +11,7 @@ use rumormill_node::shared_sort::SharedSort;
 use rumormill_node::small_map::SmallMap;
 use rumormill_node::small_set::SmallSet;
 use rumormill_scenario::preset::{Stage, Subject};
-use rumormill_scenario::state::model::{AccountId, PaymentStatus, Snapshot, Transfer};
+use rumormill_scenario::state::model::{AccountId, BlockPlace, PaymentStatus, Snapshot, Transfer};
 use rumormill_scenario::values::format;
 use std::cmp::Reverse;
 
@@ -19,8 +19,12 @@ use std::cmp::Reverse;
 const DIVIDER: u16 = 2;
 /// The most columns from one payment to the next.
 const MAX_STEP: usize = 10;
+/// The latest blocks, which may not have reached all nodes.
+const SPREADING_BLOCKS: usize = 3;
 /// Columns between two entries of the legend.
 const GAP: u16 = 2;
+/// The columns from the divider on that the legend needs with all its words.
+const ROOM_FOR_LEGEND: u16 = 54;
 
 /// The listed payments that wait, in the order of their columns.
 struct Queue {
@@ -38,6 +42,8 @@ impl Queue {
         let next_block = snapshot.next_block.as_deref().unwrap_or_default();
         let selection: SmallSet<_> = next_block.iter().copied().collect();
         let mut waiting: Vec<_> = snapshot.payments.iter().rev().filter(|payment| payment.status.is_waiting()).collect();
+        let mined = just_mined(snapshot);
+        waiting.retain(|payment| !mined.contains(&(payment.transfer.from, payment.transfer.nonce, payment.transfer.to)));
         waiting.shared_sort_by_key(|payment| (!selection.contains(&payment.id), Reverse(payment.transfer.fee)));
         let count = waiting.partition_point(|payment| selection.contains(&payment.id));
 
@@ -61,6 +67,18 @@ impl Queue {
     fn is_held_back(&self, transfer: &Transfer) -> bool {
         self.selected.is_some() && self.first_nonces.get(&transfer.from).is_some_and(|first| *first < transfer.nonce)
     }
+}
+
+/// The payments in the latest blocks. A node that lacks those blocks still reports them as pending.
+fn just_mined(snapshot: &Snapshot) -> SmallSet<(AccountId, u64, AccountId)> {
+    let mut mined = Vec::new();
+    for block in snapshot.chain.iter().rev().take(SPREADING_BLOCKS) {
+        if block.place == BlockPlace::Shared && !block.is_secret {
+            let transfers = block.transfers.as_deref().unwrap_or_default();
+            mined.extend(transfers.iter().map(|transfer| (transfer.from, transfer.nonce, transfer.to)));
+        }
+    }
+    mined.into_iter().collect()
 }
 
 /// Where the columns of a queue go.
@@ -103,6 +121,10 @@ impl Columns {
     /// The height of a fee in eighths of a row.
     fn eighths(&self, fee: u64) -> u16 {
         (u128::from(fee) * 8 * u128::from(self.plot.height)).div_ceil(self.highest_fee.into()) as u16
+    }
+
+    fn rows(&self, fee: u64) -> u16 {
+        self.eighths(fee).div_ceil(8)
     }
 
     /// Rows count from the bottom.
@@ -192,7 +214,8 @@ fn draw_legend(ctx: &mut RenderContext<'_>, row: Rect, queue: &Queue, columns: &
     }
     if queue.transfers.iter().zip(&queue.is_returned).any(|(transfer, is_returned)| !is_returned && queue.is_held_back(transfer))
     {
-        let text = format!("{} behind an earlier one from its payer", held_back_symbol(ctx));
+        let is_roomy = columns.divider().is_some_and(|x| row.width.saturating_sub(x) >= ROOM_FOR_LEGEND);
+        let text = format!("{} behind an earlier one{}", held_back_symbol(ctx), if is_roomy { " from its payer" } else { "" });
         entries.push((0, Phrase::new(&text, theme.label)));
     }
 
@@ -241,38 +264,47 @@ fn draw_fees(ctx: &mut RenderContext<'_>, row: Rect, queue: &Queue, columns: &Co
 /// Points out the payments of named nodes: above a low column, and beside a high one.
 fn draw_names(ctx: &mut RenderContext<'_>, queue: &Queue, columns: &Columns) {
     let style = ctx.theme.ok.bold();
-    let [down, left] = ctx.glyphs.set.choose(["↓", "← "], ["v", "< "]);
+    let [down, stem, left] = ctx.glyphs.set.choose(["↓", "│", "← "], ["v", "|", "< "]);
     let plot = columns.plot;
     let mut taken: Vec<Rect> = Vec::new();
     for (position, transfer) in queue.transfers.iter().enumerate() {
-        let Some(payer) = named(ctx, &transfer.from) else { continue };
-        let mut x = columns.x(position);
-        let above = columns.eighths(transfer.fee).div_ceil(8);
+        let above = columns.rows(transfer.fee);
         let is_low = above + 2 <= plot.height;
-
-        let mut label = Phrase::new(if is_low { "" } else { left }, style);
-        label = label.subject(&payer.name, Some(Subject::Node(payer.index)), style);
-        if let Some(receiver) = named(ctx, &transfer.to) {
-            label = label.text(" pays ", style).subject(&receiver.name, Some(Subject::Node(receiver.index)), style);
-        }
-        label = label.text(", fee ", style).value(&format::coins(transfer.fee), style);
-
-        let mut rows: Vec<u16> = (above + 1..plot.height).collect();
-        if is_low {
-            ctx.line(columns.cells(x, above, 1)).put(down, style);
-        } else {
-            x += columns.width(position);
-            rows = (0..plot.height).rev().collect();
-        }
-
-        // A label moves to another row instead of covering an earlier one.
+        let Some(label) = label(ctx, transfer, if is_low { "" } else { left }, style) else { continue };
+        let column = columns.x(position);
+        let x = column + if is_low { 0 } else { columns.width(position) };
         let x = x.min(plot.width.saturating_sub(label.width()));
-        let mut places = rows.into_iter().map(|row| columns.cells(x, row, label.width()));
-        if let Some(place) = places.find(|place| taken.iter().all(|other| !other.intersects(*place))) {
-            label.draw(ctx, place);
-            taken.push(place);
+
+        // A label stays above the other columns where it can, and never covers an earlier label.
+        let covered = (0..columns.count).filter(|other| (x..x.saturating_add(label.width())).contains(&columns.x(*other)));
+        let clear = covered.map(|other| columns.rows(queue.transfers[other].fee)).max().unwrap_or(0);
+        let mut rows: Vec<u16> = if is_low { (above + 1..plot.height).collect() } else { (0..plot.height).rev().collect() };
+        rows.shared_sort_by_key(|row| *row < clear);
+        rows.retain(|row| taken.iter().all(|other| !other.intersects(columns.cells(x, *row, label.width()))));
+        let Some(&row) = rows.first() else { continue };
+
+        if is_low {
+            for below in above..row {
+                let cell = columns.cells(column, below, 1);
+                if taken.iter().all(|other| !other.intersects(cell)) {
+                    ctx.line(cell).put(if below == above { down } else { stem }, style);
+                }
+            }
         }
+        let place = columns.cells(x, row, label.width());
+        label.draw(ctx, place);
+        taken.push(place);
     }
+}
+
+/// `None` unless the payer is a named node.
+fn label(ctx: &RenderContext<'_>, transfer: &Transfer, arrow: &str, style: Style) -> Option<Phrase> {
+    let payer = named(ctx, &transfer.from)?;
+    let mut label = Phrase::new(arrow, style).subject(&payer.name, Some(Subject::Node(payer.index)), style);
+    if let Some(receiver) = named(ctx, &transfer.to) {
+        label = label.text(" pays ", style).subject(&receiver.name, Some(Subject::Node(receiver.index)), style);
+    }
+    Some(label.text(", fee ", style).value(&format::coins(transfer.fee), style))
 }
 
 #[cfg(test)]

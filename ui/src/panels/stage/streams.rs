@@ -86,11 +86,12 @@ pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, stage: &Stage) {
         let own: Vec<_> = blocks.iter().filter(|block| block.stream == stream).collect();
 
         let work = own.iter().map(|block| block.difficulty).fold(0, u64::saturating_add);
+        let share = 100.0 * work as f64 / all_work.max(1) as f64;
         let count = format::plural(own.len() as u64, "block", "blocks");
         let mut lines =
             vec![Phrase::new(name, style.bold()).text(&format!(": every {}", format_duration(block_time)), theme.text)];
         if let Some(last) = own.last() {
-            lines.push(Phrase::new(&format!("{count}, {}% of work", format::percent(work, all_work)), theme.text));
+            lines.push(Phrase::new(&format!("{count}, {share:.0}% of work"), theme.text));
             lines.push(Phrase::new(&format!("work {} each", format::exact(last.difficulty)), theme.label));
         } else {
             lines.push(Phrase::new("none lately", theme.label));

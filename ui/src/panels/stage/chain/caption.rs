@@ -1,6 +1,6 @@
 //! The text behind a branch: who follows it, and how long it is.
 
-use super::card::{self, payment_count};
+use super::card::{self, IS_HERE, payment_count};
 use super::grid::Grid;
 use super::window::Window;
 use super::{ancestors, focus};
@@ -38,6 +38,15 @@ impl<'a> Branch<'a> {
         self.blocks.iter().chain([&self.tip]).any(|block| block.tip_of.contains(&node))
     }
 
+    /// Once the network's legend counts the nodes of each branch, that count applies. It leaves out those that are about to switch.
+    fn followers(&self, ctx: &RenderContext<'_>, number: u8) -> u64 {
+        let counts = ctx.ui.summary.assessment.counts();
+        match counts.iter().find(|(condition, _)| *condition == Condition::Branch(number)) {
+            Some((_, count)) => *count,
+            None => self.blocks.iter().map(|block| block.tip_of.len() as u64).sum(),
+        }
+    }
+
     fn name(&self, ctx: &RenderContext<'_>) -> (String, Style) {
         let theme = ctx.theme;
         let has_secret = ctx.snapshot.chain.iter().any(|block| block.is_secret && block.place != BlockPlace::Stale);
@@ -48,13 +57,7 @@ impl<'a> Branch<'a> {
             _ if has_secret => ("public".to_owned(), theme.accent),
             BlockPlace::Branch(number) => {
                 let (letter, style) = theme.branch(number);
-                // As in the network's legend, a node that is about to switch doesn't count.
-                let counts = ctx.ui.summary.assessment.counts();
-                let Some((_, followers)) = counts.into_iter().find(|(condition, _)| *condition == Condition::Branch(number))
-                else {
-                    return (format!("branch {letter}"), style);
-                };
-                (format!("{letter}: {}", format::plural(followers, "node", "nodes")), style)
+                (format!("{letter}: {}", format::plural(self.followers(ctx, number), "node", "nodes")), style)
             }
             BlockPlace::Shared => ("main chain".to_owned(), theme.text),
         }
@@ -84,7 +87,7 @@ impl<'a> Branch<'a> {
         }
         for node in focus::nodes(ctx).into_iter().filter(|node| self.is_followed_by(node.index)) {
             let name = Phrase::default().subject(&node.name, Some(Subject::Node(node.index)), style);
-            let words = if name.width() <= columns.saturating_sub(" is here".len() as u16) { " is here" } else { "" };
+            let words = if usize::from(name.width()) + IS_HERE.len() <= columns.into() { IS_HERE } else { "" };
             lines.push(name.text(words, style));
         }
 

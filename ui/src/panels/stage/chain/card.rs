@@ -5,9 +5,11 @@ use crate::canvas::layout;
 use crate::canvas::line_writer::width;
 use crate::panels::block_details::put_hash;
 use crate::panels::cards::draw_outline;
+use crate::panels::stage::digits::{self, DigitSize};
 use crate::panels::stage::phrase::Phrase;
 use crate::panels::stage::{bars, named};
 use crate::state::RenderContext;
+use crate::style::glyphs::GlyphSet;
 use ratatui::layout::{Margin, Rect};
 use ratatui::style::Style;
 use rumormill_scenario::preset::{Stage, StagePanel, Subject};
@@ -16,6 +18,8 @@ use rumormill_scenario::values::format;
 
 /// Blocks with more room are hardly ever full.
 const SMALL_BLOCK: u64 = 100;
+/// Follows the name of a node at its tip.
+pub(super) const IS_HERE: &str = " is here";
 
 /// What the cards of a stage show beside the miner and the payments of named nodes.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -83,6 +87,8 @@ pub(super) struct Card<'a> {
     pub mined_again: u64,
     /// Whether it shows the named nodes whose tip it is. In a fork, the captions do.
     pub shows_followers: bool,
+    /// Whether any recent block has payments beyond those of the story.
+    pub has_traffic: bool,
 }
 
 impl Card<'_> {
@@ -114,6 +120,7 @@ impl Card<'_> {
         let rest = layout::top(inside, lines.len() as u16).1;
         match detail {
             Detail::Work => self.draw_work(ctx, rest, style),
+            Detail::Payments if !self.has_traffic => self.draw_height(ctx, rest, style),
             Detail::Payments if story_payments(ctx, self.block).is_empty() => self.draw_payments(ctx, rest, style),
             _ => {}
         }
@@ -181,9 +188,12 @@ impl Card<'_> {
 
         if self.shows_followers {
             for node in focus::nodes(ctx).into_iter().filter(|node| block.tip_of.contains(&node.index)) {
-                let line = Phrase::new("tip of ", theme.label);
-                let line = if usize::from(line.width()) + width(&node.name) <= columns.into() { line } else { Phrase::default() };
-                lines.push(line.subject(&node.name, Some(Subject::Node(node.index)), theme.text));
+                let name = Phrase::default().subject(&node.name, Some(Subject::Node(node.index)), theme.text);
+                if usize::from(name.width()) + IS_HERE.len() <= columns.into() {
+                    lines.push(name.text(IS_HERE, theme.text));
+                } else {
+                    lines.extend([name, Phrase::new(IS_HERE.trim_start(), theme.text)]);
+                }
             }
         }
         lines
@@ -215,6 +225,15 @@ impl Card<'_> {
             lines.push(Phrase::new(&format!("fees from {}", format::coins(lowest)), ctx.theme.label));
         }
         lines
+    }
+
+    /// In large digits at the bottom, if there is room.
+    fn draw_height(&self, ctx: &mut RenderContext<'_>, area: Rect, style: Style) {
+        let text = format::exact(self.block.height);
+        let size = DigitSize::Narrow;
+        if ctx.glyphs.set == GlyphSet::Unicode && size.rows() <= area.height && size.columns(&text) <= area.width.into() {
+            digits::draw(ctx, layout::bottom(area, size.rows()).1, &text, size, style);
+        }
     }
 
     /// A mark for each payment, as far as there is room.

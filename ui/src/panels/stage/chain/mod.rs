@@ -8,13 +8,13 @@ mod grid;
 mod window;
 
 use super::is_named;
-use crate::canvas::layout::Size;
-use crate::panels::cards::Joints;
+use crate::canvas::layout::{self, Size};
+use crate::panels::cards::{Joints, draw_outline};
 use crate::state::RenderContext;
 use card::{Card, Detail};
 use focus::Focus;
 use grid::{Grid, MIN_ROWS, Spacing};
-use ratatui::layout::Rect;
+use ratatui::layout::{Margin, Rect};
 use rumormill_node::small_set::SmallSet;
 use rumormill_scenario::preset::{Stage, StageFigure, StagePanel};
 use rumormill_scenario::state::model::{BlockPlace, ChainBlock};
@@ -23,11 +23,10 @@ use std::iter::successors;
 use std::ops::RangeInclusive;
 use window::{Role, Room, Window};
 
-/// The rows of a card with two texts, with three, with four, and with five.
+/// The rows of a card with two texts, with three, and with four.
 const SMALL_CARD: u16 = 4;
 const CARD: u16 = 5;
 const LARGE_CARD: u16 = 6;
-const HUGE_CARD: u16 = 7;
 /// The columns that a frame on all sides takes, with a margin.
 const FRAME_COLUMNS: u16 = 3;
 
@@ -36,10 +35,10 @@ const FRAME_COLUMNS: u16 = 3;
 pub(super) fn rows(stage: &Stage) -> RangeInclusive<u16> {
     let follows_payment = stage.panels.iter().flat_map(StagePanel::figures).any(|figure| figure == StageFigure::Payment);
     match Detail::of(stage) {
-        Detail::Fees => LARGE_CARD..=HUGE_CARD,
+        Detail::Fees => LARGE_CARD..=LARGE_CARD,
         Detail::Hashes => CARD..=CARD,
-        Detail::Payments if follows_payment => 2 * CARD..=2 * LARGE_CARD,
-        Detail::Payments | Detail::Work => 2 * SMALL_CARD..=2 * HUGE_CARD,
+        Detail::Payments if follows_payment => 2 * CARD..=2 * CARD,
+        Detail::Payments | Detail::Work => 2 * SMALL_CARD..=2 * LARGE_CARD,
     }
 }
 
@@ -61,15 +60,17 @@ pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, stage: &Stage) {
     let note = ctx.join(others.map(|(count, one, many)| (count > 0).then(|| format::plural(count as u64, one, many))));
     let inside = ctx.frame(area, "Chain", &note);
     if blocks.is_empty() {
-        return ctx.placeholder(inside, "no block yet");
+        return draw_first_place(ctx, &Grid::new(inside, spacing, &[1], &[0]));
     }
 
     let grid = Grid::new(inside, spacing, &window.heights, &window.rows);
     let has_captions = spacing.caption > 0 && window.rows.len() + window.other_branches > 1;
+    let shows_followers = !has_captions && detail != Detail::Fees;
+    let has_traffic = blocks.iter().any(|block| block.transactions as usize > card::story_payments(ctx, block).len());
     for &position in &window.shown {
         let block = &blocks[position];
         let Some(area) = grid.card(block.height, window.lanes[position]) else { continue };
-        let card = Card { block, mined_again: mined_again[position], shows_followers: !has_captions && detail != Detail::Fees };
+        let card = Card { block, mined_again: mined_again[position], shows_followers, has_traffic };
         card.draw(ctx, area.intersection(grid.area), stage);
     }
 
@@ -78,6 +79,19 @@ pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, stage: &Stage) {
         for lane in &window.rows {
             caption::draw(ctx, stage, &window, &grid, *lane);
         }
+    }
+}
+
+/// An empty card, where the first block will be.
+fn draw_first_place(ctx: &mut RenderContext<'_>, grid: &Grid<'_>) {
+    let Some(card) = grid.card(1, 0) else { return };
+    let card = card.intersection(grid.area);
+    let style = ctx.theme.border;
+    draw_outline(ctx, card, style, false);
+
+    let style = ctx.theme.label;
+    for (row, words) in ["no block", "yet"].into_iter().enumerate() {
+        ctx.line(layout::row(card.inner(Margin::new(2, 1)), row)).put(words, style);
     }
 }
 

@@ -57,6 +57,7 @@ impl Window {
             other_branches: 0,
         };
 
+        window.separate_later_forks(blocks);
         let forked = window.forked(blocks);
         window.choose_heights(blocks, &window.wanted(blocks, roles, focus, &forked), room);
         window.choose_blocks(blocks, &forked);
@@ -67,6 +68,24 @@ impl Window {
 
     fn begins_branch(&self, block: &ChainBlock) -> bool {
         self.fork.is_some_and(|fork| block.height == fork + 1)
+    }
+
+    /// A later branch in the lane of a rival would read as its continuation, so it gets another one.
+    fn separate_later_forks(&mut self, blocks: &[ChainBlock]) {
+        let mut is_rival = vec![false; blocks.len()];
+        let mut rival_lanes = Vec::new();
+        let spare = self.lanes.iter().max().map_or(0, |lane| lane + 1);
+        for (position, block) in blocks.iter().enumerate() {
+            let lane = self.lanes[position];
+            if self.begins_branch(block) && lane > 0 {
+                is_rival[position] = true;
+                rival_lanes.push(lane);
+            } else if block.parent.is_some_and(|parent| is_rival[parent]) {
+                is_rival[position] = true;
+            } else if rival_lanes.contains(&lane) {
+                self.lanes[position] += spare;
+            }
+        }
     }
 
     /// The positions of the blocks on the branches of the fork. A single stale block is one of them only if it is the rival.
@@ -95,7 +114,8 @@ impl Window {
         important.shared_sort_by_key(|block| (block.place == BlockPlace::Stale, Reverse(block.difficulty)));
 
         let mut wanted = focus.heights.clone();
-        wanted.extend(blocks.last().map(|block| block.height));
+        // The first two lanes nearly always get a row.
+        wanted.extend(self.lanes.iter().rposition(|lane| *lane < 2).map(|top| blocks[top].height));
         wanted.extend(self.fork.map(|fork| fork + 1));
         wanted.extend(important.first().map(|block| block.height));
         wanted.extend(self.fork);
@@ -146,6 +166,7 @@ impl Window {
         rows.shared_sort_by_key(|lane| *lane);
 
         self.shown.retain(|position| rows.contains(&self.lanes[*position]));
+        self.heights.retain(|height| self.shown.iter().any(|position| blocks[*position].height == *height));
         self.rows = rows;
     }
 
@@ -274,5 +295,16 @@ mod tests {
 
         let window = window(&blocks, &Focus { fork: Some(1), heights: vec![30] });
         assert_eq!((window.heights, window.rows), (vec![1, 2, 5, 30, 59, 60], vec![0, 1]));
+    }
+
+    #[test]
+    fn later_branch_does_not_continue_a_dropped_one() {
+        let mut blocks = chain([(Shared, 7), (Stale, 2)]);
+        let parent = Some(blocks.len() - 1);
+        blocks.extend([0, 1].map(|number| ChainBlock { height: 8, parent, place: Branch(number), ..ChainBlock::default() }));
+
+        let window = window(&blocks, &Focus { fork: Some(1), heights: Vec::new() });
+        let below: Vec<_> = window.shown.iter().filter(|it| window.lanes[**it] > 0).map(|it| blocks[*it].place).collect();
+        assert_eq!((below, window.other_branches), (vec![Stale], 1));
     }
 }
