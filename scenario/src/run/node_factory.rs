@@ -262,12 +262,26 @@ impl NodeFactory {
         if !self.preset.chain.nodes.contains(node) {
             return Ok(());
         }
-        let preloaded = self.preloaded.get_or_init(|| {
-            let is_miner = |node: u32| self.preset.nodes.mining.as_ref().is_none_or(|mining| mining.nodes.contains(node));
-            let miners: Vec<_> = (0..).zip(&*self.ids).filter(|(node, _)| is_miner(*node)).map(|(_, id)| id.account()).collect();
-            mine_chain(&self.spec, self.preset.chain.blocks, &miners)
-        });
+        let preloaded = self.preloaded.get_or_init(|| mine_chain(&self.spec, self.preset.chain.blocks, &self.earlier_miners()));
         if preloaded.blocks.is_empty() { Ok(()) } else { store.commit(preloaded) }
+    }
+
+    /// Who has mined the preloaded chain: the miners, except for newcomers, which join later and have to download it.
+    fn earlier_miners(&self) -> Vec<AccountId> {
+        let nodes = &self.preset.nodes;
+        let mut veterans = Vec::new();
+        let mut miners = Vec::new();
+        for (node, id) in (0..).zip(&*self.ids) {
+            if nodes.starts.contains(node) || self.preset.chain.nodes.contains(node) {
+                veterans.push(id.account());
+                if nodes.mining.as_ref().is_none_or(|mining| mining.nodes.contains(node)) {
+                    miners.push(id.account());
+                }
+            }
+        }
+
+        // Even if all miners are newcomers, somebody has to have mined it.
+        if miners.is_empty() { veterans } else { miners }
     }
 
     /// A new store in memory, with the preloaded chain if the node starts with it.
@@ -496,5 +510,31 @@ mod tests {
             let blocks = blocks_of_first_minutes(mining, &rest);
             assert!(blocks.abs_diff(expected) < expected / 5, "{blocks} blocks instead of {expected}: {mining} {rest}");
         }
+    }
+
+    /// The nodes that the preloaded chain of a preset credits.
+    fn credited_nodes(preset: &Preset) -> Vec<u32> {
+        let factory = NodeFactory::new(preset, None);
+        factory.store(0);
+        let blocks = &factory.preloaded.get().unwrap().blocks;
+        (0..preset.nodes.count).filter(|node| blocks.iter().any(|it| it.header.miner == factory.id(*node).account())).collect()
+    }
+
+    #[test]
+    fn newcomer_has_mined_none_of_the_chain_that_it_downloads() {
+        let mut preset = Preset::find("handshake").unwrap();
+        assert_eq!(credited_nodes(&preset), [0, 1]);
+
+        preset.chain.nodes = crate::Selection::All;
+        assert_eq!(credited_nodes(&preset), [0, 1, 2], "a node that brings the chain along may have mined it");
+    }
+
+    #[test]
+    fn chain_is_preloaded_even_if_all_miners_are_newcomers() {
+        let text = "title = 'T'\nabout = 'A'\nseed = 1\nengine = 'simulation'\ntopology.kind = 'mesh'\n\
+                    chain = { blocks = 4, nodes = 'n0' }\n\
+                    nodes = { count = 1, mining = { nodes = 'n1', block_time = '1s', tries_per_second = 4 }, \
+                    group = [{ name = 'late', count = 1, joins = '5s' }] }";
+        assert_eq!(credited_nodes(&Preset::parse("late", text).unwrap()), [0]);
     }
 }

@@ -276,3 +276,11 @@ fn node_that_has_served_a_download_sees_no_flood() {
         assert_eq!(run.peer_trouble(node, peer), None, "{} at {}", peer.name, node.name);
     }
 }
+
+#[test]
+fn newcomer_has_mined_nothing_before_it_starts() {
+    let presenter = Presenter::of_demo(&demo("handshake", &[]));
+    let miners: BTreeSet<_> =
+        presenter.shown().chain.iter().filter(|block| block.height > 0).map(|block| &*block.miner).collect();
+    assert_eq!(miners, BTreeSet::from(["alice", "carol"]));
+}
