@@ -143,7 +143,7 @@ fn execute(words: &[&str], directory: &Path) -> Result<(), CliError> {
 }
 
 fn prompt(hint: &str, columns: usize) -> String {
-    let request = "Type your prediction and press Enter. The dashboard then shows the run before and after the change, and the answer. Press q to leave it.";
+    let request = "Type your prediction and press Enter. The dashboard then shows the run before and after the change, and the answer. Press Ctrl-C to leave it.";
     format!("{}\n{}\n> ", wrapped(request, "", columns), wrapped(hint, "", columns))
 }
 

@@ -48,7 +48,7 @@ macro_rules! entries {
             MainChainShare: Share = |run| run.facts.miners.share(|node| run.includes(node));
 
             /// That of the last block in the first stream.
-            Difficulty: Count { label: "difficulty: tries per block" } = |run| run.facts.difficulty;
+            Difficulty: Count { label: "expected tries per block" } = |run| run.facts.difficulty;
 
             // Propagation
 

@@ -4,6 +4,7 @@ mod causes;
 mod controls;
 mod decks;
 mod networks;
+mod hashing;
 mod presenter;
 mod screens;
 mod subjects;

@@ -26,6 +26,7 @@ fn example(kind: PanelKind) -> (Presenter, &'static str) {
         PanelKind::Punch => (of_demo("behind-routers"), "merge into one connection"),
         PanelKind::Streams => (of_demo("tristream"), "Is that always the longer one?"),
         PanelKind::Tamper => (Presenter::of_lesson(lesson(0)), "Try to rewrite history"),
+        PanelKind::Hash => (Presenter::of_lesson(lesson(0)), "That's mining"),
         other => panic!("{other:?} has no approved screen"),
     }
 }

@@ -1,6 +1,7 @@
 //! For controls outside the dashboard, such as the buttons of a page. Unlike keys, they do the same whatever the user is typing.
 
 use super::App;
+use super::handlers::tampering;
 use crate::input::command_line;
 use crate::input::outcome::Outcome;
 use crate::keys::{Action, InputMode};
@@ -27,6 +28,19 @@ impl App {
         let outcome = command_line::run(text, &mut self.ui);
         let command = self.apply(outcome.unwrap_or_else(Outcome::Rejected));
         self.finish(command)
+    }
+
+    /// The text in the panel `hash`, while that is on the screen. A phone needs a field of the page to show its keyboard.
+    pub fn hashed_text(&self) -> Option<&str> {
+        self.shows_hashed_text().then(|| self.ui.hashed.line().text())
+    }
+
+    /// Replaces that text. One that is too long leaves it empty.
+    pub fn set_hashed_text(&mut self, text: &str) {
+        self.playback.stop_autoplay();
+        tampering::edit_text(Action::EmptyInput, &mut self.ui.hashed);
+        let outcome = tampering::insert_text(text, &mut self.ui.hashed);
+        self.apply(outcome);
     }
 
     fn uncover_page(&mut self) {

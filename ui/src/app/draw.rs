@@ -29,6 +29,7 @@ impl App {
         self.pages.keep_focus_visible(&mut self.ui);
 
         let is_tiny = Size::of(area) == Size::Tiny;
+        self.is_tiny = is_tiny;
         let stage = if is_tiny { None } else { self.ui.stage() };
         let mut screen = Screen {
             is_tiny,

@@ -67,6 +67,8 @@ pub struct App {
 
     /// The areas of the last frame that react to the mouse.
     hits: Vec<(Rect, Hit)>,
+    /// The last frame had no room for a stage.
+    is_tiny: bool,
     announced: Announced,
 
     /// What autoplay wants the run to do, until it is taken.
@@ -157,8 +159,9 @@ impl App {
     pub fn animate(&mut self, by: Duration) -> bool {
         let has_advanced = self.advance_autoplay(by);
         let has_mined = self.ui.shown_copy_mut().is_some_and(|copy| copy.advance(by));
+        let has_hashed = self.shows_hashed_text() && self.ui.hashed.advance(by);
         let has_spread = self.shows_movement() && self.ui.spread.advance(&self.ui.snapshot, by);
-        has_advanced || has_mined || has_spread
+        has_advanced || has_mined || has_hashed || has_spread
     }
 
     /// Returns whether the screen changes.
@@ -174,7 +177,9 @@ impl App {
 
     /// Whether something moves on the screen.
     pub fn is_animated(&self) -> bool {
-        self.shows_movement() && self.ui.spread.is_running() || self.ui.shown_copy().is_some_and(ChainCopy::is_mining)
+        let mines_copy = self.ui.shown_copy().is_some_and(ChainCopy::is_mining);
+        let mines_text = self.shows_hashed_text() && self.ui.hashed.is_mining();
+        self.shows_movement() && self.ui.spread.is_running() || mines_copy || mines_text
     }
 
     /// Only the topology moves, which is in the first view.

@@ -49,9 +49,16 @@ impl App {
             mode
         } else if self.problems.is_some() {
             InputMode::View(problems::home(&self.ui.snapshot))
+        } else if self.ui.hashed.is_typing && self.shows_hashed_text() {
+            InputMode::HashedText
         } else {
             self.pages.mode(&self.ui)
         }
+    }
+
+    /// A text that nobody sees must not take the keys.
+    pub(super) const fn shows_hashed_text(&self) -> bool {
+        self.ui.shows_hashed_text() && self.pages.help.is_none() && !self.is_tiny
     }
 
     fn handle_key(&mut self, key: Key) -> Option<UserCommand> {
@@ -79,7 +86,16 @@ impl App {
             return None;
         }
 
-        let outcome = self.typing.insert(character.encode_utf8(&mut [0; 4]), &mut self.pages, &mut self.ui);
+        self.insert(character.encode_utf8(&mut [0; 4]))
+    }
+
+    fn insert(&mut self, text: &str) -> Option<UserCommand> {
+        let outcome = if self.input_mode() == InputMode::HashedText {
+            self.playback.stop_autoplay();
+            tampering::insert_text(text, &mut self.ui.hashed)
+        } else {
+            self.typing.insert(text, &mut self.pages, &mut self.ui)
+        };
         self.apply(outcome)
     }
 
@@ -91,8 +107,10 @@ impl App {
             return None;
         }
 
-        let outcome = self.typing.paste(text, &mut self.pages, &mut self.ui);
-        self.apply(outcome)
+        if !self.input_mode().takes_text() {
+            return self.apply(Outcome::rejected("nothing was pasted: first open the command line, a filter or a form"));
+        }
+        self.insert(text)
     }
 
     /// Performs the action that the user has chosen, in place of the last message and the description.
@@ -123,7 +141,7 @@ impl App {
         let mode = self.input_mode();
         let Self { ui, pages, playback, typing, notices, story, .. } = self;
         let handler = Handler::of(action, mode, ui);
-        if handler != Handler::Tampering {
+        if !matches!(handler, Handler::Tampering | Handler::Hashing) {
             story.note_action(action, mode, ui);
         }
 
@@ -145,6 +163,10 @@ impl App {
                 // Whoever experiments needs more time than the note takes to read.
                 playback.stop_autoplay();
                 tampering::perform(action, typing, ui)
+            }
+            Handler::Hashing => {
+                playback.stop_autoplay();
+                tampering::edit_text(action, &mut ui.hashed)
             }
             Handler::Problems => {
                 pages.help = None;

@@ -153,6 +153,11 @@ impl Action {
     pub(crate) fn name(self) -> String {
         if let Self::Show(view) = self { view.name().to_lowercase() } else { self.into_str().to_owned() }
     }
+
+    /// These are enough for a text whose cursor stays at its end.
+    pub(crate) const fn erases_backward(self) -> bool {
+        matches!(self, Self::DeleteInputCharacter | Self::DeleteWord | Self::EmptyInput)
+    }
 }
 
 /// Where a key binding works.
@@ -282,6 +287,8 @@ pub(crate) enum InputMode {
     Command,
     /// The amount of a payment in a copy of blocks.
     Amount,
+    /// The text in the panel `hash`. The arrows still go from step to step.
+    HashedText,
     PopUp,
     /// A pop-up in which a text is selected.
     Form,
@@ -290,7 +297,7 @@ pub(crate) enum InputMode {
 impl InputMode {
     /// Whether any character can be typed.
     pub(crate) const fn takes_text(self) -> bool {
-        matches!(self, Self::Filter | Self::Command | Self::Amount | Self::Form)
+        matches!(self, Self::Filter | Self::Command | Self::Amount | Self::HashedText | Self::Form)
     }
 }
 
@@ -308,6 +315,9 @@ impl KeyBinding {
             | (Scope::Text, InputMode::Filter | InputMode::Command | InputMode::Amount | InputMode::Form)
             | (Scope::PopUp, InputMode::PopUp | InputMode::Form)
             | (Scope::Number, InputMode::PopUp) => true,
+            (Scope::Stage, InputMode::HashedText) => matches!(self.action, Action::PreviousStep | Action::NextStep),
+            (Scope::Input, InputMode::HashedText) => self.action != Action::Accept,
+            (Scope::Text, InputMode::HashedText) => self.action.erases_backward(),
             (Scope::Views(views), InputMode::View(view)) => views.contains(&view),
             (Scope::Views(views), InputMode::Stage) => views.contains(&ViewId::Cluster),
             _ => false,

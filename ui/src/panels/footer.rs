@@ -24,6 +24,12 @@ const COPY_ACTIONS: &[Action] = {
     &[PreviousStep, NextStep, Up, Down, EditPayment, Remine, Back, Help, Quit]
 };
 
+/// What it offers while letters go into a text to hash.
+const HASHING_ACTIONS: &[Action] = {
+    use Action::*;
+    &[PreviousStep, NextStep, EmptyInput, CancelInput, Quit]
+};
+
 /// What the footer offers beside the messages on a link.
 const CONVERSATION_ACTIONS: &[Action] = {
     use Action::*;
@@ -69,12 +75,15 @@ pub(crate) fn keys(ctx: &mut RenderContext<'_>, area: Rect, mode: InputMode, pop
         Action::Show(_) => "dashboard",
         Action::Up | Action::Down if has_copy => "block",
         Action::Back if has_copy => "start over",
+        Action::CancelInput if mode == InputMode::HashedText => "stop typing",
         Action::First if is_listening => "handshake",
         Action::Last if is_listening => "follow",
         _ => binding.name,
     };
     let main = if has_copy {
         Some(COPY_ACTIONS)
+    } else if mode == InputMode::HashedText {
+        Some(HASHING_ACTIONS)
     } else if is_on_stage {
         Some(STAGE_ACTIONS)
     } else if is_listening {

@@ -1,16 +1,9 @@
 //! A copy of real blocks that the user can change and mine again. It is hashed and checked with the node's own code.
 
-use rumormill_node::chain::{Block, BlockId, Seal, transaction_root};
+use super::search::Search;
+use rumormill_node::chain::{Block, Seal, transaction_root};
 use rumormill_scenario::preset::CopiedBlock;
-use std::collections::VecDeque;
 use std::time::Duration;
-
-/// How long an average search takes on the screen, so that one can watch the nonce count up.
-const SEARCH_TIME: Duration = Duration::from_secs(3);
-/// Hashes between two frames. More would delay the keys.
-const MAX_TRIES_AT_ONCE: u64 = 20_000;
-/// The latest tries that are kept.
-pub(crate) const LISTED_TRIES: usize = 3;
 
 pub(crate) struct ChainCopy {
     original: Vec<CopiedBlock>,
@@ -19,17 +12,8 @@ pub(crate) struct ChainCopy {
     pub selected: usize,
     /// The user is typing its amount.
     pub is_editing: bool,
-    /// The search that is running, or else the last one.
-    pub search: Option<Search>,
-}
-
-pub(crate) struct Search {
-    /// The position of its block.
-    pub block: usize,
-    pub tries: u64,
-    /// Nonces with their hashes, oldest first.
-    pub latest: VecDeque<(u64, BlockId)>,
-    pub is_running: bool,
+    /// The search that is running, or else the last one, with the position of its block.
+    pub search: Option<(usize, Search)>,
 }
 
 /// Why nodes would reject a block.
@@ -93,36 +77,22 @@ impl ChainCopy {
         if position > 0 {
             self.blocks[position].header.parent = self.blocks[position - 1].id();
         }
-        self.search = Some(Search { block: position, tries: 0, latest: VecDeque::new(), is_running: true });
+        self.search = Some((position, Search::new(self.blocks[position].header.difficulty)));
         true
     }
 
     pub(crate) fn is_mining(&self) -> bool {
-        self.search.as_ref().is_some_and(|search| search.is_running)
+        self.search.as_ref().is_some_and(|(_, search)| search.is_running)
     }
 
     /// Lets time pass on the screen. Returns whether anything has changed.
     pub(crate) fn advance(&mut self, by: Duration) -> bool {
-        let Some(search) = self.search.as_mut().filter(|search| search.is_running) else { return false };
-        let header = &mut self.blocks[search.block].header;
-        let tries = (header.difficulty as f64 * by.div_duration_f64(SEARCH_TIME)).ceil() as u64;
-
-        for _ in 0..tries.clamp(1, MAX_TRIES_AT_ONCE) {
-            let nonce = search.tries;
+        let Some((position, search)) = &mut self.search else { return false };
+        let header = &mut self.blocks[*position].header;
+        search.advance(by, &mut |nonce| {
             header.seal = Seal::Work { nonce };
-            let hash = header.id();
-
-            search.tries += 1;
-            if search.latest.len() == LISTED_TRIES {
-                search.latest.pop_front();
-            }
-            search.latest.push_back((nonce, hash));
-            if header.has_work(&hash) {
-                search.is_running = false;
-                break;
-            }
-        }
-        true
+            header.id()
+        })
     }
 
     pub(crate) fn has_work(&self, position: usize) -> bool {

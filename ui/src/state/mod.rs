@@ -3,10 +3,12 @@
 pub(crate) mod chain_copy;
 mod condition;
 mod density;
+pub(crate) mod hashed_text;
 pub(crate) mod listening;
 mod networks;
 pub(crate) mod peer_rows;
 mod room;
+pub(crate) mod search;
 pub(crate) mod spotlight;
 pub(crate) mod spread;
 pub(crate) mod time_zone;
@@ -23,6 +25,7 @@ use crate::style::theme::{Theme, Tint};
 use crate::view_id::{Panel, ViewId};
 use chain_copy::ChainCopy;
 use density::Density;
+use hashed_text::HashedText;
 use listening::Listening;
 use networks::Networks;
 use peer_rows::PeerRow;
@@ -88,6 +91,7 @@ pub(crate) struct UiState {
     pub has_left_stage: bool,
     /// The blocks that a stage has last offered to change. They outlast their step, so that the presenter can return to them.
     pub copy: Option<ChainCopy>,
+    pub hashed: HashedText,
     pub spread: Spread,
     pub tints: Tints,
     /// The number of nodes that the run began with. The network and the colors depend on it, so that a node that is added moves nothing.
@@ -211,6 +215,7 @@ impl UiState {
         {
             self.copy = Some(ChainCopy::new(&stage.copied_blocks));
         }
+        self.hashed.follow(snapshot.stage.as_deref());
         self.snapshot = snapshot;
         if self.snapshot.node(self.node).is_none() {
             self.node = self.snapshot.nodes.first().map_or(0, |node| node.index);
@@ -273,6 +278,11 @@ impl UiState {
     pub(crate) fn shown_copy_mut(&mut self) -> Option<&mut ChainCopy> {
         self.shown_copy()?;
         self.copy.as_mut()
+    }
+
+    /// Whether the stage is shown, and has a text to hash.
+    pub(crate) const fn shows_hashed_text(&self) -> bool {
+        !self.has_left_stage && self.hashed.is_on_stage()
     }
 
     /// The diagram of the run's custom protocols.

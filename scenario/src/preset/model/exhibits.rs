@@ -3,6 +3,7 @@
 use super::StageFigure;
 use rumormill_node::chain::{AccountId, Block, BlockId, Hash256, Header, Seal, Transaction};
 use serde::{Deserialize, Serialize};
+use sha2::{Digest as _, Sha256};
 use std::net::SocketAddr;
 use std::time::Duration;
 
@@ -65,6 +66,11 @@ impl CopiedBlock {
         let header = Header { version, height, parent, tx_root, state_root, time, stream, difficulty, miner, seal };
         Block { header, transactions: self.transactions.clone() }
     }
+}
+
+/// What the panel `hash` shows for a text: its plain SHA-256, which anyone can check with another program.
+pub fn hash_of_text(text: &str) -> Hash256 {
+    Hash256(Sha256::digest(text).into())
 }
 
 /// The figures at the end of a lesson's two runs.

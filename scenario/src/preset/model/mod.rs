@@ -31,7 +31,7 @@ pub use double_spend::DoubleSpend;
 pub use draws::Draws;
 pub(crate) use draws::{DRAW_TABLE, PresetFile};
 pub use engine::{EngineKind, TransportKind};
-pub use exhibits::{Comparison, CopiedBlock, HolePunch, PunchSide};
+pub use exhibits::{Comparison, CopiedBlock, HolePunch, PunchSide, hash_of_text};
 pub use expectation::{Expectation, What};
 pub use fault::Fault;
 pub(crate) use fault_rules::{FaultContext, Objection};

@@ -161,6 +161,13 @@ pub enum StagePanel {
     Streams,
     /// A copy of three blocks, in which you can change a payment and mine again.
     Tamper,
+    /// A text that you can type, and its hash.
+    Hash {
+        /// Tries one nonce after another behind the text, until the hash starts with this many zeros.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        #[schemars(range(min = 1, max = 5))]
+        zeros: Option<u8>,
+    },
 }
 
 /// A panel without its settings.
@@ -180,6 +187,7 @@ pub enum PanelKind {
     Punch,
     Streams,
     Tamper,
+    Hash,
 }
 
 /// The parts of a hole punch, in their order.
@@ -256,6 +264,7 @@ impl StagePanel {
             Self::Punch { .. } => PanelKind::Punch,
             Self::Streams => PanelKind::Streams,
             Self::Tamper => PanelKind::Tamper,
+            Self::Hash { .. } => PanelKind::Hash,
         }
     }
 

@@ -41,6 +41,8 @@ pub(super) enum Handler {
     PopUp,
     /// A copy of blocks on the stage.
     Tampering,
+    /// A text to hash on the stage: [`tampering::edit_text`].
+    Hashing,
     /// Opens the list of problems, which then gets every action first.
     Problems,
     /// The action has had its effect before it is routed.
@@ -55,6 +57,8 @@ impl Handler {
             InputMode::PopUp | InputMode::Form if action != Action::Quit => Self::PopUp,
             InputMode::Help if help::takes(action) || usual == Self::Rows => Self::Help,
             InputMode::Stage if tampering::takes(action) && ui.shown_copy().is_some() => Self::Tampering,
+            InputMode::Stage if action == Action::Enter && ui.shows_hashed_text() => Self::Hashing,
+            InputMode::HashedText if action == Action::CancelInput || action.erases_backward() => Self::Hashing,
             _ => usual,
         }
     }

@@ -1,9 +1,10 @@
-//! The keys that change a copy of blocks on the stage.
+//! The keys that change what the stage lets one experiment with: a copy of blocks, and a text to hash.
 
-use super::typing::Typing;
+use super::typing::{Typing, too_long};
 use crate::input::outcome::Outcome;
 use crate::keys::Action;
 use crate::state::UiState;
+use crate::state::hashed_text::HashedText;
 
 /// Whether a copy on the stage keeps an action from the view behind it.
 pub(super) const fn takes(action: Action) -> bool {
@@ -26,4 +27,19 @@ pub(crate) fn perform(action: Action, typing: &mut Typing, ui: &mut UiState) -> 
         _ => {}
     }
     Outcome::Nothing
+}
+
+pub(crate) fn edit_text(action: Action, text: &mut HashedText) -> Outcome {
+    match action {
+        Action::Enter => text.is_typing = true,
+        Action::CancelInput => text.is_typing = false,
+        _ => text.edit(&mut |line| line.edit(action)),
+    }
+    Outcome::Nothing
+}
+
+pub(crate) fn insert_text(typed: &str, text: &mut HashedText) -> Outcome {
+    let mut fits = true;
+    text.edit(&mut |line| fits = line.insert(typed));
+    if fits { Outcome::Nothing } else { too_long() }
 }

@@ -69,21 +69,11 @@ impl Typing {
         self.text = Some(Text::Amount { line: InputLine::default(), previous });
     }
 
-    pub(crate) fn paste(&mut self, text: &str, pages: &mut Pages, ui: &mut UiState) -> Outcome {
-        if !self.is_active() {
-            return Outcome::rejected("nothing was pasted: first open the command line, a filter or a form");
-        }
-        self.insert(text, pages, ui)
-    }
-
     /// Inserts all of a text, or says why it inserts nothing.
     pub(crate) fn insert(&mut self, text: &str, pages: &mut Pages, ui: &mut UiState) -> Outcome {
         let mut fits = true;
         self.edit(pages, ui, &mut |line| fits = line.insert(text));
-        if fits {
-            return Outcome::Nothing;
-        }
-        Outcome::Rejected(format!("too long, so nothing was added: a line holds {MAX_TEXT} characters"))
+        if fits { Outcome::Nothing } else { too_long() }
     }
 
     fn edit(&mut self, pages: &mut Pages, ui: &mut UiState, change: &mut dyn FnMut(&mut InputLine)) {
@@ -141,6 +131,10 @@ impl Typing {
             None => {}
         }
     }
+}
+
+pub(super) fn too_long() -> Outcome {
+    Outcome::Rejected(format!("too long, so nothing was added: a line holds {MAX_TEXT} characters"))
 }
 
 /// A point at the end is the beginning of the decimals.

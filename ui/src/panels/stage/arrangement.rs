@@ -56,7 +56,7 @@ impl Need {
             PanelKind::Peers => inside(56, 6, None),
             PanelKind::Block => inside(56, 8, None),
             PanelKind::Streams => inside(56, 7, None),
-            PanelKind::Download => inside(56, 6, Some(7)),
+            PanelKind::Download => inside(56, 6, None),
             PanelKind::Chain => {
                 let rows = chain::rows(stage);
                 inside(56, *rows.start(), Some(*rows.end()))
@@ -68,8 +68,8 @@ impl Need {
 
 /// Whether a panel tells its story from left to right, and so never shares its row with just one other panel.
 const fn is_wide(kind: PanelKind) -> bool {
-    use PanelKind::{Chain, Conversation, Download, Punch, Streams, Tamper};
-    matches!(kind, Chain | Download | Conversation | Punch | Streams | Tamper)
+    use PanelKind::{Chain, Conversation, Download, Hash, Punch, Streams, Tamper};
+    matches!(kind, Chain | Download | Conversation | Punch | Streams | Tamper | Hash)
 }
 
 /// The panels of the preset, and the figures that only the note names. Those join the first panel of figures, or else get their own.

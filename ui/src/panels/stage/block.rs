@@ -1,6 +1,8 @@
 //! The header of the last block: what is hashed, its hash, and the target that the hash has to meet.
 
-use super::frame;
+use super::digits::{self, DigitSize};
+use super::mining::{self, HASH_DIGITS};
+use super::{frame, spot_cells};
 use crate::canvas::layout;
 use crate::canvas::line_writer::width;
 use crate::panels::block_details::{leading_zeros, put_hash, target};
@@ -8,6 +10,7 @@ use crate::state::RenderContext;
 use ratatui::layout::Rect;
 use ratatui::style::Style;
 use rumormill_scenario::preset::BlockPart::{self, Hash, MerkleRoot, Nonce, Parent, Target};
+use rumormill_scenario::preset::{PanelKind, Stage, Subject};
 use rumormill_scenario::state::model::{BlockPlace, ChainBlock, Mining};
 use rumormill_scenario::values::format;
 
@@ -26,43 +29,117 @@ struct Row {
     style: Style,
 }
 
-pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, mark: Option<BlockPart>) {
-    let (theme, chain) = (ctx.theme, &ctx.snapshot.chain);
-    let (title, note, groups) = match chain.iter().rfind(|block| block.place != BlockPlace::Stale) {
-        Some(block) => (format!("Block {}", block.height), format!("found by {}", block.miner), rows(ctx, block)),
-        None => ("The search for a block".to_owned(), String::new(), search(ctx)),
+/// How the rows share the height of the panel.
+#[derive(Debug, PartialEq, Eq)]
+struct Spacing {
+    /// The parts that are repeated in large type, and its size.
+    large: Vec<BlockPart>,
+    size: DigitSize,
+    /// The empty rows after each row, and between two groups.
+    step: u16,
+    gap: u16,
+    /// The empty rows above the first one.
+    margin: u16,
+}
+
+impl Spacing {
+    /// `wanted` has the parts that deserve large type, the most important first.
+    fn new(rows: u16, groups: u16, wanted: &[BlockPart], largest: DigitSize, height: u16) -> Self {
+        let gaps = groups.saturating_sub(1);
+        let mut free = height.saturating_sub(rows);
+        let count = (wanted.len() as u16).min(free / DigitSize::Wide.rows());
+        let size = if count * largest.rows() + gaps <= free { largest } else { DigitSize::Wide };
+        free -= count * size.rows();
+
+        let gap = u16::from(free >= gaps);
+        free -= gap * gaps;
+        let step = u16::from(free + 1 >= rows);
+        free -= step * rows.saturating_sub(1);
+        Self { large: wanted[..count.into()].to_vec(), size, step, gap, margin: free / 2 }
+    }
+}
+
+pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, stage: &Stage, mark: Option<BlockPart>) {
+    let block = ctx.snapshot.chain.iter().rfind(|block| block.place != BlockPlace::Stale);
+    let (inside, groups) = match block {
+        Some(block) => (draw_frame(ctx, area, block), rows(ctx, block)),
+        None => (frame(ctx, area, "The search for a block", ""), search(ctx)),
     };
-    let inside = frame(ctx, area, &title, &note);
+
     let remarks = groups.iter().flatten().map(|row| width(&row.remark)).max().unwrap_or(0) + 2;
-    let digits = usize::from(inside.width).saturating_sub(LABEL + remarks).clamp(MIN_DIGITS, 64);
+    let digits = usize::from(inside.width).saturating_sub(LABEL + remarks).clamp(MIN_DIGITS, HASH_DIGITS);
+    let wanted: &[BlockPart] = match mark {
+        _ if mining::large_size(ctx, inside.height).is_none() => &[],
+        _ if block.is_none() => &[Target],
+        Some(Parent) => &[Parent],
+        Some(MerkleRoot) => &[MerkleRoot],
+        // These two mean little without the hash.
+        Some(Nonce) => &[Nonce, Hash],
+        Some(Target) => &[Target, Hash],
+        _ => &[Hash],
+    };
     let count = groups.iter().map(Vec::len).sum::<usize>();
-    let (step, gap) = [(2, 1), (1, 1)]
-        .into_iter()
-        .find(|(step, gap)| count * step + groups.len() * gap <= inside.height.into())
-        .unwrap_or((1, 0));
-    let mut line = 0;
+    // Beside figures, the largest type is theirs.
+    let has_figures = stage.panels.iter().any(|panel| panel.kind() == PanelKind::Figures);
+    let largest = if has_figures { DigitSize::Wide } else { DigitSize::Tall };
+    let spacing = Spacing::new(count as u16, groups.len() as u16, wanted, largest, inside.height);
+
+    let mut rest = layout::top(inside, spacing.margin).1;
     for group in &groups {
         for row in group {
-            let (at, is_marked) = (layout::row(inside, line), row.part.is_some() && row.part == mark);
-            let pointer = if is_marked { ctx.glyphs.play } else { " " };
-            let mut writer = ctx.line(at);
-            writer.put(pointer, theme.accent).skip(1).left(
-                LABEL - 2,
-                &row.label,
-                if is_marked { theme.title } else { theme.label },
-            );
-            match row.part {
-                Some(Parent | Hash | Target) => put_hash(&mut writer, theme, &row.value, digits),
-                None if row.remark.is_empty() => _ = writer.put(&row.value, row.style),
-                _ => _ = writer.left(digits, &row.value, row.style),
+            let is_marked = row.part.is_some() && row.part == mark;
+            let line;
+            (line, rest) = layout::top(rest, 1);
+            draw_row(ctx, line, row, digits, is_marked);
+
+            if row.part.is_some_and(|part| spacing.large.contains(&part)) {
+                let large;
+                (large, rest) = layout::top(rest, spacing.size.rows());
+                draw_large(ctx, layout::left(large, LABEL as u16).1, row, spacing.size, is_marked);
             }
-            writer.skip(2).put(&row.remark, if row.part.is_none() { row.style } else { theme.label });
-            if is_marked {
-                ctx.highlight_row(at);
-            }
-            line += step;
+            rest = layout::top(rest, spacing.step).1;
         }
-        line += gap;
+        rest = layout::top(rest, spacing.gap).1;
+    }
+}
+
+fn draw_frame(ctx: &mut RenderContext<'_>, area: Rect, block: &ChainBlock) -> Rect {
+    let inside = frame(ctx, area, &format!("Block {}", block.height), &format!("found by {}", block.miner));
+    spot_cells(ctx, ctx.last_frame.title, &Subject::Block(block.height));
+    if let Some(miner) = ctx.snapshot.nodes.iter().find(|node| *node.name == *block.miner) {
+        spot_cells(ctx, ctx.last_frame.note, &Subject::Node(miner.index));
+    }
+    inside
+}
+
+fn draw_row(ctx: &mut RenderContext<'_>, line: Rect, row: &Row, digits: usize, is_marked: bool) {
+    let theme = ctx.theme;
+    let (label, value) = layout::left(line, LABEL as u16);
+    if is_marked {
+        let pointer = ctx.glyphs.play;
+        ctx.line(label).put(pointer, theme.accent);
+    }
+    ctx.put_spotted(layout::left(label, 2).1, &row.label, if is_marked { theme.title } else { theme.label });
+
+    let mut writer = ctx.line(value);
+    match row.part {
+        Some(Parent | Hash | Target) => put_hash(&mut writer, theme, &row.value, digits),
+        None if row.remark.is_empty() => _ = writer.put(&row.value, row.style),
+        _ => _ = writer.left(digits, &row.value, row.style),
+    }
+    writer.skip(2).put(&row.remark, if row.part.is_none() { row.style } else { theme.label });
+
+    if is_marked {
+        ctx.highlight_row(line);
+    }
+}
+
+fn draw_large(ctx: &mut RenderContext<'_>, area: Rect, row: &Row, size: DigitSize, is_marked: bool) {
+    let style = if is_marked { ctx.theme.accent } else { ctx.theme.text };
+    if row.part != Some(Nonce) {
+        mining::draw_large_hash(ctx, area, &row.value, size, style);
+    } else if size.columns(&row.value) <= area.width.into() {
+        digits::draw(ctx, area, &row.value, size, style);
     }
 }
 
@@ -110,4 +187,18 @@ fn rows(ctx: &RenderContext<'_>, block: &ChainBlock) -> Vec<Vec<Row>> {
         ]
     });
     [header, result].into_iter().chain(refused).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn large_type_takes_the_rows_that_the_header_leaves() {
+        let spacings = [8, 10, 16, 28].map(|height| Spacing::new(5, 2, &[Target, Hash], DigitSize::Tall, height));
+        let large = spacings.each_ref().map(|spacing| spacing.large.len() as u16 * spacing.size.rows());
+        assert_eq!(large, [0, 4, 8, 16]);
+        assert_eq!(spacings[1].large, [Target]);
+        assert_eq!(spacings.map(|spacing| spacing.step), [0, 0, 0, 1]);
+    }
 }

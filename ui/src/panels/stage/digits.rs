@@ -100,6 +100,12 @@ pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, text: &str, size: Di
     ctx.transcript.push((layout::left(area, columns).0, text.to_owned()));
 }
 
+/// Draws an ASCII character, such as a hex digit, at the start of an area.
+pub(super) fn draw_character(ctx: &mut RenderContext<'_>, area: Rect, character: char, size: DigitSize, style: Style) {
+    let cell = layout::left(layout::top(area, size.rows()).0, size.advance(character)).0;
+    draw_glyph(ctx.buf, cell.intersection(ctx.buf.area), glyph(character), size, style);
+}
+
 /// The rows of an ASCII character, each with its leftmost pixel in the lowest bit.
 fn glyph(character: char) -> [u8; 8] {
     match character {

@@ -11,9 +11,11 @@ mod curve;
 mod digits;
 mod download;
 mod figures;
+mod hash;
 pub(crate) mod head;
 pub(crate) mod leftovers;
 mod mempool;
+mod mining;
 mod peers;
 mod phrase;
 mod punch;
@@ -26,7 +28,8 @@ use super::topology::Topology;
 use crate::canvas::layout::{self, Size};
 use crate::state::RenderContext;
 use ratatui::layout::{Margin, Rect};
-use rumormill_scenario::preset::{Stage, StagePanel};
+use ratatui::style::Style;
+use rumormill_scenario::preset::{Stage, StagePanel, Subject};
 use rumormill_scenario::state::model::{AccountId, Node};
 
 /// The rows inside a frame from which the first one stays empty.
@@ -52,11 +55,12 @@ fn draw_panel(ctx: &mut RenderContext<'_>, area: Rect, stage: &Stage, panel: &St
         StagePanel::Mempool => mempool::draw(ctx, area, stage),
         StagePanel::Peers if let Some(node) = subject(ctx, stage) => peers::draw(ctx, area, stage, node),
         StagePanel::Download if let Some(node) = subject(ctx, stage) => download::draw(ctx, area, node),
-        StagePanel::Block { mark } => block::draw(ctx, area, *mark),
+        StagePanel::Block { mark } => block::draw(ctx, area, stage, *mark),
         StagePanel::Conversation { node, peer } => conversation::draw_on_stage(ctx, area, *node, *peer),
         StagePanel::Punch { until } => punch::draw(ctx, area, stage.punch.as_deref(), *until),
         StagePanel::Streams => streams::draw(ctx, area, stage),
         StagePanel::Tamper => tamper::draw(ctx, area),
+        StagePanel::Hash { zeros } => hash::draw(ctx, area, *zeros),
         _ => {}
     }
 }
@@ -82,4 +86,12 @@ fn frame(ctx: &mut RenderContext<'_>, area: Rect, title: &str, note: &str) -> Re
     let inside = ctx.frame(area, title, note);
     let columns = if Size::of(ctx.buf.area) == Size::Full { 2 } else { 1 };
     layout::top(inside, u16::from(inside.height >= ROOM_FOR_MARGIN)).1.inner(Margin::new(columns, 0))
+}
+
+/// Makes cells that show a subject stand out if the note names it. It is for the title of a frame, which has no style of its own.
+fn spot_cells(ctx: &mut RenderContext<'_>, cells: Rect, subject: &Subject) {
+    if !cells.is_empty() {
+        let style = ctx.spot(subject, Style::new());
+        ctx.buf.set_style(cells.intersection(ctx.buf.area), style);
+    }
 }

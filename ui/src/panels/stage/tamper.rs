@@ -1,14 +1,18 @@
 //! A copy of blocks as cards that show what a change has broken, and below them the search for a new nonce.
 
+use super::digits::DigitSize;
+use super::mining;
 use crate::canvas::layout;
 use crate::canvas::line_writer::{width, wrap};
 use crate::keys::Action;
 use crate::panels::block_details::put_hash;
 use crate::panels::cards::draw_outline;
-use crate::state::chain_copy::{ChainCopy, Flaw, LISTED_TRIES, Search};
+use crate::state::chain_copy::{ChainCopy, Flaw};
+use crate::state::search::Search;
 use crate::state::{Hit, RenderContext};
 use ratatui::layout::{Constraint, Layout, Margin, Rect};
 use rumormill_node::chain::{BlockId, Header};
+use rumormill_scenario::preset::Subject;
 use rumormill_scenario::values::format;
 
 /// The columns between two cards.
@@ -16,14 +20,17 @@ const LINK: u16 = 1;
 /// The rows inside a card, without and with gaps between their groups. A payment and a verdict may take two rows each.
 const TIGHT_ROWS: u16 = 9;
 const ROOMY_ROWS: u16 = 12;
-/// The rows below the cards: a frame, the latest tries, and an explanation.
-const LOG_ROWS: u16 = 2 + LISTED_TRIES as u16 + 2;
+/// The rows of an explanation below the tries.
+const ADVICE_ROWS: u16 = 2;
+/// The fewest rows below the cards: a frame, three tries, and that explanation.
+const LOG_ROWS: u16 = 2 + 3 + ADVICE_ROWS;
+/// The type of the hash in a card that has room for it.
+const LARGE: DigitSize = DigitSize::Narrow;
 /// Columns of the labels in a card, and of the shorter ones in a narrow card.
 const LABEL: usize = 12;
 const SHORT_LABEL: usize = 7;
 /// The digits of a hash that a card shows.
 const MIN_DIGITS: usize = 8;
-const MAX_DIGITS: usize = 16;
 
 #[derive(Debug)]
 struct Table {
@@ -31,20 +38,24 @@ struct Table {
     log: Rect,
     /// The rows between the groups of a card.
     gap: u16,
+    /// The rows of the hash in large type.
+    large: u16,
     label: usize,
     digits: usize,
 }
 
 impl Table {
-    fn new(area: Rect, count: usize) -> Self {
-        let is_roomy = area.height >= ROOMY_ROWS + 2 + LOG_ROWS;
-        let (row, below) = layout::top(area, 2 + if is_roomy { ROOMY_ROWS } else { TIGHT_ROWS });
+    fn new(area: Rect, count: usize, has_large_type: bool) -> Self {
+        let room = area.height.saturating_sub(2 + LOG_ROWS);
+        let is_roomy = room >= ROOMY_ROWS;
+        let large = if has_large_type && room > ROOMY_ROWS + LARGE.rows() { LARGE.rows() + 1 } else { 0 };
+        let (row, log) = layout::top(area, 2 + large + if is_roomy { ROOMY_ROWS } else { TIGHT_ROWS });
         let cards = Layout::horizontal(vec![Constraint::Fill(1); count]).spacing(LINK).split(row).to_vec();
 
         let columns = cards.iter().map(|card| usize::from(inside(*card).width)).min().unwrap_or(0);
         let label = if columns >= LABEL + MIN_DIGITS { LABEL } else { SHORT_LABEL };
-        let digits = columns.saturating_sub(label).min(MAX_DIGITS);
-        Self { cards, log: layout::top(below, LOG_ROWS + 1).0, gap: is_roomy.into(), label, digits }
+        let digits = columns.saturating_sub(label).min(mining::HASH_DIGITS);
+        Self { cards, log, gap: is_roomy.into(), large, label, digits }
     }
 }
 
@@ -58,7 +69,7 @@ pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect) {
         return ctx.placeholder(inside, "it takes three blocks with proof of work");
     };
 
-    let table = Table::new(area, copy.blocks.len());
+    let table = Table::new(area, copy.blocks.len(), ctx.glyphs.set.choose(true, false));
     for position in 0..copy.blocks.len() {
         draw_card(ctx, &table, copy, position);
     }
@@ -81,11 +92,14 @@ fn draw_card(ctx: &mut RenderContext<'_>, table: &Table, copy: &ChainCopy, posit
     let is_selected = position == copy.selected;
     let pointer = if is_selected { format!("{} ", ctx.glyphs.play) } else { String::new() };
     let title = format!(" {pointer}block {} ", format::exact(header.height));
-    ctx.line(layout::inset(card)).put(&title, if is_selected { theme.tab } else { style.bold() });
+    let title_style = ctx.spot(&Subject::Block(header.height), if is_selected { theme.tab } else { style.bold() });
+    ctx.line(layout::inset(card)).put(&title, title_style);
 
     let (parent, rest) = layout::top(inside(card), 1 + table.gap);
     let (body, rest) = layout::top(rest, 3 + table.gap);
-    let (work, verdict) = layout::top(rest, 3 + table.gap);
+    let (work, rest) = layout::top(rest, 2);
+    let (large, rest) = layout::top(rest, table.large);
+    let (target_row, verdict) = layout::top(rest, 1 + table.gap);
 
     draw_hash(ctx, parent, table, "parent", &header.parent, copy.has_parent(position));
     if position > 0 {
@@ -99,7 +113,12 @@ fn draw_card(ctx: &mut RenderContext<'_>, table: &Table, copy: &ChainCopy, posit
     ctx.line(work).left(table.label, "nonce", theme.label).put(&format::exact(header.seal.number()), theme.text);
     draw_hash(ctx, layout::row(work, 1), table, "hash", &header.id(), copy.has_work(position));
     let target = Header::target(header.difficulty).to_string();
-    ctx.line(layout::row(work, 2)).left(table.label, "target", theme.label).put(&target[..table.digits], theme.label);
+    ctx.line(target_row).left(table.label, "target", theme.label).put(&target[..table.digits], theme.label);
+
+    if !large.is_empty() {
+        let digits_style = if copy.has_work(position) { theme.text } else { theme.bad };
+        mining::draw_large_hash(ctx, large, &header.id().to_string(), LARGE, digits_style);
+    }
 
     let symbol = if flaw.is_none() { ctx.glyphs.set.choose("✓", "+") } else { ctx.glyphs.down };
     let text = format!("{symbol} {}", describe(flaw, &header));
@@ -140,11 +159,14 @@ fn draw_body(ctx: &mut RenderContext<'_>, area: Rect, table: &Table, copy: &Chai
         let [from, to] = [payment.transfer.from, payment.transfer.to].map(|account| ctx.snapshot.account_name(&account));
         let parties = format!("{from} {} {to}", ctx.glyphs.arrow);
         let label = if usize::from(area.width) >= table.label + width(&parties) { "payment" } else { "" };
-        ctx.line(area).left(if label.is_empty() { 0 } else { table.label }, label, theme.label).put(&parties, theme.text);
+        let (before, after) = layout::left(area, if label.is_empty() { 0 } else { table.label as u16 });
+        ctx.line(before).put(label, theme.label);
+        ctx.put_spotted(after, &parties, theme.text);
 
         let amount = format::coins(payment.transfer.amount);
         let more = block.transactions.len() as u64 - 1;
         let amount_style = if copy.is_editing && position == copy.selected { style.patch(theme.cursor) } else { style };
+        let amount_style = ctx.spot_value(&amount, amount_style);
         let mut writer = ctx.line(layout::row(area, 1));
         writer.left(table.label, "amount", theme.label).put(&amount, amount_style);
         if more > 0 {
@@ -162,7 +184,7 @@ fn draw_body(ctx: &mut RenderContext<'_>, area: Rect, table: &Table, copy: &Chai
 fn draw_log(ctx: &mut RenderContext<'_>, table: &Table, copy: &ChainCopy) {
     let theme = ctx.theme;
     let mut rest = match &copy.search {
-        Some(search) => draw_search(ctx, table, copy, search),
+        Some((position, search)) => draw_search(ctx, table.log, copy.blocks[*position].header.height, search),
         None => layout::inset(ctx.frame(table.log, "A copy of the chain", "")),
     };
 
@@ -179,22 +201,11 @@ fn draw_log(ctx: &mut RenderContext<'_>, table: &Table, copy: &ChainCopy) {
 }
 
 /// Returns the area below the tries.
-fn draw_search(ctx: &mut RenderContext<'_>, table: &Table, copy: &ChainCopy, search: &Search) -> Rect {
-    let theme = ctx.theme;
-    let header = copy.blocks[search.block].header;
-    let title = format!("Mining block {} again", format::exact(header.height));
-    let note =
-        format!("{}; it takes {} on average", format::plural(search.tries, "try", "tries"), format::exact(header.difficulty));
-    let (tries, below) = layout::top(layout::inset(ctx.frame(table.log, &title, &note)), LISTED_TRIES as u16);
-
-    for (row, (nonce, hash)) in tries.rows().zip(&search.latest) {
-        let (verdict, style) =
-            if header.has_work(hash) { ("below the target", theme.ok.bold()) } else { ("too high", theme.label) };
-        let mut writer = ctx.line(row);
-        writer.put("nonce ", theme.label).left(MIN_DIGITS, &format::exact(*nonce), theme.text).put("hash ", theme.label);
-        put_hash(&mut writer, theme, &hash.to_string()[..MAX_DIGITS], MAX_DIGITS);
-        writer.skip(2).put(verdict, style);
-    }
+fn draw_search(ctx: &mut RenderContext<'_>, area: Rect, height: u64, search: &Search) -> Rect {
+    let title = format!("Mining block {} again", format::exact(height));
+    let inside = layout::inset(ctx.frame(area, &title, &mining::progress(search)));
+    let (tries, below) = layout::bottom(inside, ADVICE_ROWS);
+    mining::draw_tries(ctx, tries, search, "too high", "below the target");
     below
 }
 
@@ -238,11 +249,12 @@ mod tests {
 
     #[test]
     fn cards_and_log_fit_on_a_projector_and_a_phone() {
-        let projector = Table::new(Rect::new(0, 4, 80, 18), 3);
+        let projector = Table::new(Rect::new(0, 4, 80, 18), 3, true);
         assert_eq!((projector.label, projector.gap, projector.log.height), (LABEL, 0, LOG_ROWS));
 
-        let phone = Table::new(Rect::new(0, 1, 60, 34), 3);
+        let phone = Table::new(Rect::new(0, 1, 60, 34), 3, true);
         assert_eq!((phone.label, phone.gap), (SHORT_LABEL, 1));
         assert!(projector.digits >= MIN_DIGITS && phone.digits >= MIN_DIGITS);
+        assert_eq!((projector.large, phone.large, phone.log.bottom()), (0, 5, 35));
     }
 }

@@ -1,0 +1,100 @@
+//! The text that the user types into the panel `hash`, and the search for a nonce to put behind it.
+
+use super::search::Search;
+use crate::input::line::InputLine;
+use rumormill_node::chain::BlockId;
+use rumormill_scenario::preset::{Stage, StagePanel, hash_of_text};
+use std::time::Duration;
+
+const FIRST_TEXT: &str = "Hello, world";
+/// The values of a hex digit. Each further zero makes a hash that many times as rare.
+const DIGIT_VALUES: u64 = 16;
+/// As in the schema of presets. A recording could ask for a search that never ends.
+const MAX_ZEROS: u8 = 5;
+
+/// What a stage does with the text.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Task {
+    Hash,
+    Search { zeros: u8 },
+}
+
+pub(crate) struct HashedText {
+    /// It outlasts its step, so that the next one can mine it.
+    line: InputLine,
+    /// `None` while the stage has no such panel.
+    task: Option<Task>,
+    /// Letters go into the text, and not to the keys of the stage.
+    pub is_typing: bool,
+    pub search: Option<Search>,
+}
+
+impl Default for HashedText {
+    fn default() -> Self {
+        Self { line: InputLine::new(FIRST_TEXT), task: None, is_typing: false, search: None }
+    }
+}
+
+impl HashedText {
+    /// A panel that appears is ready for typing, and begins its search.
+    pub(super) fn follow(&mut self, stage: Option<&Stage>) {
+        let task = stage.and_then(task_of);
+        if task != self.task {
+            self.task = task;
+            self.is_typing = true;
+            self.restart();
+        }
+    }
+
+    pub(super) const fn is_on_stage(&self) -> bool {
+        self.task.is_some()
+    }
+
+    pub(crate) const fn line(&self) -> &InputLine {
+        &self.line
+    }
+
+    pub(crate) fn edit(&mut self, change: &mut dyn FnMut(&mut InputLine)) {
+        change(&mut self.line);
+        self.restart();
+    }
+
+    fn restart(&mut self) {
+        self.search = match self.task {
+            Some(Task::Search { zeros }) => Some(Search::new(DIGIT_VALUES.pow(zeros.into()))),
+            _ => None,
+        };
+        self.advance(Duration::ZERO);
+    }
+
+    pub(crate) fn is_mining(&self) -> bool {
+        self.search.as_ref().is_some_and(|search| search.is_running)
+    }
+
+    /// Lets time pass on the screen. Returns whether anything has changed.
+    pub(crate) fn advance(&mut self, by: Duration) -> bool {
+        let Some(search) = &mut self.search else { return false };
+        let text = self.line.text();
+        search.advance(by, &mut |nonce| hash(&format!("{text}{}", suffix(nonce))))
+    }
+}
+
+fn task_of(stage: &Stage) -> Option<Task> {
+    if stage.comparison.is_some() {
+        return None;
+    }
+    stage.panels.iter().find_map(|panel| match panel {
+        StagePanel::Hash { zeros: None } => Some(Task::Hash),
+        StagePanel::Hash { zeros: Some(zeros) } => Some(Task::Search { zeros: MAX_ZEROS.min(*zeros) }),
+        _ => None,
+    })
+}
+
+/// What a try puts behind the text.
+pub(crate) fn suffix(nonce: u64) -> String {
+    format!(" {nonce}")
+}
+
+pub(crate) fn hash(text: &str) -> BlockId {
+    BlockId(hash_of_text(text).0)
+}
