@@ -1,49 +1,172 @@
 //! How far a node is with the three steps of its download.
 
-use super::frame;
+use super::digits::{self, DigitSize};
+use super::{frame, spot_cells};
 use crate::canvas::layout;
 use crate::canvas::line_writer::width;
 use crate::state::RenderContext;
 use ratatui::layout::Rect;
-use ratatui::text::Line;
-use ratatui::widgets::{LineGauge, Widget as _};
+use ratatui::style::Style;
+use rumormill_scenario::preset::Subject;
 use rumormill_scenario::state::model::Node;
 use rumormill_scenario::values::format;
 
+const STEPS: u16 = 3;
 /// Columns of a label.
-const LABEL: usize = 11;
+const LABEL: u16 = 14;
+/// Columns between a bar and its count.
+const GAP: u16 = 2;
+/// Large digits leave a bar at least this many columns.
+const MIN_BAR: u16 = 24;
+
+/// How far a node is with each step.
+pub(super) struct Progress {
+    pub headers: u64,
+    downloaded: u64,
+    whole: u64,
+}
+
+impl Progress {
+    pub(super) fn of(node: &Node) -> Self {
+        let sync = &node.sync;
+        // A node reports each new tip, but the other steps only now and then.
+        let received = node.peers.iter().fold(0_u64, |sum, peer| sum.saturating_add(peer.received_blocks));
+        let headers = sync.headers.max(node.height);
+        let downloaded = sync.start.saturating_add(sync.downloaded.max(received)).clamp(node.height, headers);
+        Self { headers, downloaded, whole: sync.target.max(headers) }
+    }
+}
+
+struct Step {
+    label: &'static str,
+    /// It goes below the label, if there is room.
+    remark: String,
+    count: u64,
+    /// What a note may call that count.
+    subject: Subject,
+    style: Style,
+}
+
+/// The measures of the three bars.
+#[derive(Debug, PartialEq, Eq)]
+struct Bands {
+    /// The rows of a bar, and from one bar to the next.
+    thickness: u16,
+    pitch: u16,
+    size: DigitSize,
+    /// Columns of a count.
+    counts: u16,
+}
+
+impl Bands {
+    /// No count is wider than the `total`.
+    fn new(area: Rect, total: &str, has_large_type: bool) -> Self {
+        let pitch = ((area.height + 1) / STEPS).max(1);
+        let thickness = (pitch - 1).max(1);
+        let room = usize::from(area.width.saturating_sub(LABEL + MIN_BAR + GAP));
+
+        let mut sizes = [DigitSize::Tall, DigitSize::Wide, DigitSize::Narrow].into_iter();
+        match sizes.find(|size| has_large_type && size.rows() <= thickness && size.columns(total) <= room) {
+            Some(size) => Self { thickness, pitch, size, counts: size.columns(total) as u16 },
+            None => Self { thickness, pitch, size: DigitSize::Text, counts: (2 * width(total) + " of ".len()) as u16 },
+        }
+    }
+}
 
 pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, node: &Node) {
-    let (theme, sync) = (ctx.theme, &node.sync);
-    let rate = sync.speed().map(|speed| format!("{} blocks/s", format::decimal(speed)));
-    let note = ctx.join([rate, sync.eta.map(|eta| format!("{} left", format::duration(eta)))]);
+    let theme = ctx.theme;
+    let progress = Progress::of(node);
+    let total = format::exact(progress.whole);
+    let rate = node.sync.speed().map(|speed| format!("{} blocks/s", format::decimal(speed)));
+    let note = ctx.join([rate, node.sync.eta.map(|eta| format!("{} left", format::duration(eta)))]);
     let inside = frame(ctx, area, &format!("Chain of {}", node.name), &note);
+    spot_cells(ctx, ctx.last_frame.title, &Subject::Node(node.index));
     if !node.is_running() {
         return ctx.placeholder(inside, &format!("{} isn't running yet", node.name));
     }
-    // A node reports each new tip, but the other steps only now and then.
-    let received = node.peers.iter().fold(0_u64, |sum, peer| sum.saturating_add(peer.received_blocks));
-    let downloaded = sync.start.saturating_add(sync.downloaded.max(received)).clamp(node.height, sync.headers.max(node.height));
-    let (headers, whole) = (sync.headers.max(downloaded), sync.target.max(sync.headers).max(downloaded));
-    let total = format!(" of {}", format::exact(whole));
-    // The count is as wide as the total.
-    let numbers = 2 * width(&total) as u16 - 2;
-    let steps =
-        [("headers", headers, theme.link), ("downloaded", downloaded, theme.accent), ("validated", node.height, theme.ok)];
-    let [filled, track] = ctx.glyphs.set.choose(["▆", "▁"], ["#", "."]);
 
-    let spacing = if usize::from(inside.height) >= 2 * steps.len() { 2 } else { 1 };
-    for (position, (label, count, style)) in steps.into_iter().enumerate() {
-        let row = layout::row(inside, (position + 1) * spacing - 1).intersection(ctx.buf.area);
-        let (gauge, rest) = layout::left(row, row.width.saturating_sub(numbers));
-        LineGauge::default()
-            .label(Line::styled(format!("{label:LABEL$}"), theme.text))
-            .ratio(count.min(whole) as f64 / whole.max(1) as f64)
-            .filled_symbol(filled)
-            .filled_style(style)
-            .unfilled_symbol(track)
-            .unfilled_style(theme.border)
-            .render(gauge, ctx.buf);
-        ctx.line(rest).right(width(&total) - 2, &format::exact(count), theme.title).put(&total, theme.label);
+    let bands = Bands::new(inside, &total, ctx.glyphs.set.choose(true, false));
+    let mut rest = inside;
+    for step in steps(ctx, node, &progress) {
+        let band;
+        (band, rest) = layout::top(rest, bands.pitch);
+        let (label, right) = layout::left(layout::top(band, bands.thickness).0, LABEL);
+        let (bar, count) = layout::left(right, right.width.saturating_sub(GAP + bands.counts));
+
+        ctx.line(label).put(step.label, theme.title);
+        ctx.line(layout::row(label, 1)).put(&step.remark, theme.label);
+        if bands.size != DigitSize::Text {
+            ctx.line(layout::bottom(label, 1).1).put(&format!("goal {total}"), theme.label);
+        }
+        draw_bar(ctx, bar, &step, progress.whole, bands.pitch > bands.thickness);
+        draw_count(ctx, layout::left(count, GAP).1, &step, &total, bands.size);
+    }
+}
+
+fn steps(ctx: &RenderContext<'_>, node: &Node, progress: &Progress) -> [Step; STEPS as usize] {
+    let theme = ctx.theme;
+    let sources = node.peers.iter().filter(|peer| peer.received_blocks > 0).count() as u64;
+    [
+        Step {
+            label: "headers",
+            remark: node.sync.from.as_ref().map(|peer| format!("from {peer}")).unwrap_or_default(),
+            count: progress.headers,
+            subject: Subject::Value(format::exact(progress.headers)),
+            style: theme.link,
+        },
+        Step {
+            label: "downloaded",
+            remark: if sources == 0 { String::new() } else { format!("from {}", format::plural(sources, "peer", "peers")) },
+            count: progress.downloaded,
+            subject: Subject::Value(format::plural(progress.downloaded, "block", "blocks")),
+            style: theme.accent,
+        },
+        Step {
+            label: "validated",
+            remark: String::new(),
+            count: node.height,
+            subject: Subject::Block(node.height),
+            style: theme.ok,
+        },
+    ]
+}
+
+/// Without a gap below it, a full block would merge with the next bar.
+fn draw_bar(ctx: &mut RenderContext<'_>, area: Rect, step: &Step, whole: u64, has_gap: bool) {
+    let theme = ctx.theme;
+    let [full, track] = ctx.glyphs.set.choose(if has_gap { ["█", "░"] } else { ["▆", "▁"] }, ["#", "."]);
+    let columns = usize::from(area.width);
+    let share = step.count.min(whole) as f64 / whole.max(1) as f64;
+    let filled = ((share * columns as f64) as usize).max((step.count > 0).into()).min(columns);
+
+    for row in area.rows() {
+        ctx.line(row).put(&full.repeat(filled), step.style).put(&track.repeat(columns - filled), theme.border);
+    }
+}
+
+fn draw_count(ctx: &mut RenderContext<'_>, area: Rect, step: &Step, total: &str, size: DigitSize) {
+    let theme = ctx.theme;
+    let count = format::exact(step.count);
+    // Large digits stand out as they are.
+    let style = ctx.spot(&step.subject, theme.title);
+
+    if size == DigitSize::Text {
+        ctx.line(area).right(width(total), &count, style).put(&format!(" of {total}"), theme.label);
+    } else {
+        let indent = area.width.saturating_sub(size.columns(&count) as u16);
+        digits::draw(ctx, layout::left(area, indent).1, &count, size, step.style);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn bars_and_counts_grow_with_the_panel() {
+        let bands = [(78, 3), (78, 8), (78, 16), (124, 28)]
+            .map(|(width, height)| Bands::new(Rect::new(0, 0, width, height), "20,000", true));
+        assert_eq!(bands.each_ref().map(|bands| bands.thickness), [1, 2, 4, 8]);
+        assert_eq!(bands.map(|bands| bands.size), [DigitSize::Text, DigitSize::Text, DigitSize::Narrow, DigitSize::Tall]);
     }
 }
