@@ -193,3 +193,14 @@ fn tampering_breaks_later_blocks_and_mining_cannot_repair_the_signature() {
     presenter.press(KeyCode::Esc);
     assert_eq!(presenter.picture(DESKTOP), original);
 }
+
+#[test]
+fn only_the_messages_of_the_current_step_are_marked_as_new() {
+    let mut presenter = Presenter::of_demo(&demo("handshake", &[]));
+    presenter.go_to("They prove the work");
+
+    let drawing = presenter.drawing(PROJECTOR);
+    let marks = ["get-headers after", "peers 1 address", "headers blocks 1 to 12"]
+        .map(|words| drawing.lines().find(|line| line.contains(words)).and_then(|line| line.chars().next()));
+    assert_eq!(marks, [Some(' '), Some('+'), Some('▶')], "{drawing}");
+}

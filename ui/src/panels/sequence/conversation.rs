@@ -1,5 +1,6 @@
 //! The diagram of the messages between a node and one peer.
 
+use super::news::{News, is_new};
 use super::{Diagram, frame};
 use crate::canvas::layout;
 use crate::canvas::line_writer::wrap;
@@ -11,6 +12,7 @@ use ratatui::layout::Rect;
 use rumormill_scenario::state::model::{Conversation, ConversationFilter, Glossary, Sequence, SequenceRow, Snapshot};
 use std::collections::BTreeSet;
 use std::sync::Arc;
+use std::time::Duration;
 
 /// The width from which a message is explained beside the diagram, and the columns that this takes.
 pub(crate) const ROOM_FOR_SIDE: u16 = 110;
@@ -128,7 +130,7 @@ impl ConversationDiagram {
     }
 }
 
-/// The panel of a stage: the latest rows, and the latest message explained.
+/// The panel of a stage: the latest rows, of which the new ones stand out, and one message explained.
 pub(crate) fn draw_on_stage(ctx: &mut RenderContext<'_>, area: Rect, node: u32, peer: u32) {
     let Some(link) = Listening::between(ctx.snapshot, node, peer) else {
         let inside = ctx.frame(area, "Messages", "");
@@ -139,7 +141,35 @@ pub(crate) fn draw_on_stage(ctx: &mut RenderContext<'_>, area: Rect, node: u32, 
 
     // A story may be about the exchange of addresses, and a stage has no key to show it.
     let mut diagram = ConversationDiagram::with_discovery();
+    let since = start_of_step(ctx.snapshot);
+    let sequence = diagram.update(ctx.snapshot, &link);
+    let note = ctx.snapshot.note().map_or("", |(_, note)| note);
+    let explained = sequence.as_ref().and_then(|sequence| explained_row(sequence, since, note));
+
+    diagram.diagram.news = Some(News { since, explained: explained.map(|row| row.number) });
     diagram.draw(ctx, rows, &link);
-    let latest = diagram.sequence().and_then(|sequence| sequence.rows.iter().rfind(|row| row.entry.message().is_some()));
-    diagram.draw_row(ctx, explanation, latest.map(|row| &**row), frame::Part::Fields(&mut Scroll::default()));
+    diagram.draw_row(ctx, explanation, explained, frame::Part::Fields(&mut Scroll::default()));
+}
+
+/// When the run last left a note. What has happened since is new to the audience.
+fn start_of_step(snapshot: &Snapshot) -> Duration {
+    let mut notes = snapshot.story.iter().rev().filter(|moment| moment.scene.note.is_some());
+    notes.nth(snapshot.waits_for_reader().into()).map_or(Duration::ZERO, |moment| moment.at)
+}
+
+/// The new message whose kind the note names first, or else the latest message.
+fn explained_row<'a>(sequence: &'a Sequence, since: Duration, note: &str) -> Option<&'a SequenceRow> {
+    let mut latest = None;
+    let mut named: Option<(usize, &SequenceRow)> = None;
+    for row in &sequence.rows {
+        let Some(message) = row.entry.message() else { continue };
+        latest = Some(&**row);
+        if is_new(row, since)
+            && let Some(position) = note.find(&message.kind)
+            && named.is_none_or(|(first, _)| position <= first)
+        {
+            named = Some((position, row));
+        }
+    }
+    named.map(|(_, row)| row).or(latest)
 }

@@ -1,12 +1,14 @@
 //! The sequence diagram: a column for each node, messages as arrows, and everything else as marks.
 //!
 //! This file has what is shown and selected. `choice` is what the user hides, and `rows` draws. `details` opens a row of a custom
-//! protocol. `conversation` shows the captured messages on one link in the same diagram, and `frame` opens one of those.
+//! protocol. `conversation` shows the captured messages on one link in the same diagram, and `frame` opens one of those. On a
+//! stage, `news` marks the rows of the current step.
 
 mod choice;
 pub(crate) mod conversation;
 pub(crate) mod details;
 pub(crate) mod frame;
+mod news;
 mod rows;
 
 use super::relays::contains;
@@ -16,6 +18,7 @@ use crate::input::popup::PopUp;
 use crate::state::{Hit, RenderContext, UiState};
 use crate::widgets::frame::filter_note;
 use choice::Choice;
+use news::News;
 use ratatui::layout::Rect;
 use rows::Lanes;
 use rumormill_node::small_set::SmallSet;
@@ -51,6 +54,8 @@ pub(crate) struct Diagram {
     top: Option<RowKey>,
     /// The nodes that were drawn last.
     columns: Vec<String>,
+    /// Only on a stage.
+    news: Option<News>,
 }
 
 /// The rows that are shown, as positions in the sequence, and the numbers of hidden messages: repeated ones, and others.
@@ -258,6 +263,9 @@ impl Diagram {
             if let Some(size) = size(&row.entry) {
                 ctx.line(at).end_at(SIZE.into()).right(usize::from(SIZE) - 1, &format::bytes(size), theme.label);
             }
+            if let Some(news) = self.news {
+                news.mark(ctx, at, row);
+            }
             ctx.finish_row(at, index == selected && (ctx.active || self.selected.is_some()), Hit::Row(position));
         }
     }
@@ -292,11 +300,13 @@ impl Diagram {
     fn visible(&mut self, sequence: &Sequence, shown: &Shown, list: Rect) -> Vec<(Rect, usize)> {
         let (height, row) = (usize::from(list.height), |index: usize| &sequence.rows[shown.positions[index]]);
         let pause = if sequence.ends.is_some() { PAUSE_IN_CONVERSATION } else { PAUSE };
+        // A stage spreads a few rows over its panel.
+        let is_spread = self.news.is_some() && 2 * shown.positions.len() <= height + 1;
         // The line of each row, if all were drawn.
         let mut lines: Vec<usize> = Vec::with_capacity(shown.positions.len());
         for index in 0..shown.positions.len() {
             let has_pause = || height >= ROOM_FOR_PAUSES && row(index).at.saturating_sub(row(index - 1).at) >= pause;
-            lines.push(lines.last().map_or(0, |last| last + 1 + usize::from(has_pause())));
+            lines.push(lines.last().map_or(0, |last| last + 1 + usize::from(is_spread || has_pause())));
         }
         let Some(selected) = lines.get(shown.index(sequence, self.selected)).filter(|_| height > 0) else { return Vec::new() };
         let lowest = (selected + 1).saturating_sub(height);

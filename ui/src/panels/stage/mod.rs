@@ -7,6 +7,7 @@ mod bars;
 mod block;
 mod chain;
 mod comparison;
+mod conversation;
 mod curve;
 mod digits;
 mod download;
@@ -23,7 +24,6 @@ mod streams;
 mod tamper;
 pub(super) mod wave;
 
-use super::sequence::conversation;
 use super::topology::Topology;
 use crate::canvas::layout::{self, Size};
 use crate::state::RenderContext;
@@ -56,7 +56,7 @@ fn draw_panel(ctx: &mut RenderContext<'_>, area: Rect, stage: &Stage, panel: &St
         StagePanel::Peers if let Some(node) = subject(ctx, stage) => peers::draw(ctx, area, stage, node),
         StagePanel::Download if let Some(node) = subject(ctx, stage) => download::draw(ctx, area, node),
         StagePanel::Block { mark } => block::draw(ctx, area, stage, *mark),
-        StagePanel::Conversation { node, peer } => conversation::draw_on_stage(ctx, area, *node, *peer),
+        StagePanel::Conversation { node, peer } => conversation::draw(ctx, area, stage, *node, *peer),
         StagePanel::Punch { until } => punch::draw(ctx, area, stage.punch.as_deref(), *until),
         StagePanel::Streams => streams::draw(ctx, area, stage),
         StagePanel::Tamper => tamper::draw(ctx, area),

@@ -1,0 +1,173 @@
+//! The messages between two nodes, below a card for each that says how far its chain is.
+
+use super::digits::{self, DigitSize};
+use super::download::Progress;
+use crate::canvas::layout;
+use crate::canvas::line_writer::width;
+use crate::panels::cards::draw_outline;
+use crate::panels::sequence::conversation;
+use crate::state::RenderContext;
+use ratatui::layout::{Margin, Rect};
+use rumormill_scenario::preset::{Stage, Subject};
+use rumormill_scenario::state::model::{Node, Snapshot};
+use rumormill_scenario::values::format;
+
+/// The two ends, and a node that the second one relays for.
+const MAX_CARDS: u16 = 3;
+/// The fewest columns of a card, and those between two of them.
+const CARD: u16 = 22;
+const LINK: u16 = 3;
+/// The rows that the cards leave for the messages: without large digits, and with them.
+const MESSAGE_ROWS: u16 = 13;
+const ROOMY_MESSAGE_ROWS: u16 = 20;
+/// The rows of a card: its outline, its height, and its blocks.
+const CARD_ROWS: u16 = 4;
+const LARGE: DigitSize = DigitSize::Wide;
+
+#[derive(Debug, PartialEq, Eq)]
+struct Cards {
+    /// Empty if the messages need all the room.
+    row: Rect,
+    count: u16,
+    is_large: bool,
+    messages: Rect,
+}
+
+impl Cards {
+    fn new(area: Rect, nodes: usize, has_large_type: bool) -> Self {
+        let large_rows = 2 + LARGE.rows();
+        let is_large = has_large_type && area.height >= large_rows + ROOMY_MESSAGE_ROWS;
+        let rows = match area.height {
+            _ if is_large => large_rows,
+            height if height >= CARD_ROWS + MESSAGE_ROWS => CARD_ROWS,
+            _ => 0,
+        };
+
+        let (row, messages) = layout::top(area, rows);
+        let count = ((area.width + LINK) / (CARD + LINK)).min(MAX_CARDS).min(nodes as u16);
+        Self { row, count, is_large, messages }
+    }
+
+    fn card(&self, position: u16) -> Rect {
+        let pitch = (self.row.width + LINK) / self.count;
+        Rect { x: self.row.x + position * pitch, width: pitch - LINK, ..self.row }
+    }
+}
+
+pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, stage: &Stage, node: u32, peer: u32) {
+    let nodes = cast(ctx, stage, node, peer);
+    let cards = Cards::new(area, nodes.len(), ctx.glyphs.set.choose(true, false));
+    let highest = nodes.iter().map(|node| Progress::of(node).headers).max().unwrap_or(0);
+
+    let count = if cards.row.is_empty() { 0 } else { cards.count };
+    for (position, node) in (0..count).zip(&nodes) {
+        let card = cards.card(position);
+        draw_card(ctx, card, node, highest, cards.is_large);
+
+        if position > 0 && is_linked(node, nodes[usize::from(position) - 1]) {
+            let link = Rect::new(card.x - LINK, card.y + card.height / 2, LINK, 1);
+            let line = ctx.glyphs.set.choose("━", "=").repeat(LINK.into());
+            let style = ctx.theme.link;
+            ctx.line(link).put(&line, style);
+        }
+    }
+    conversation::draw_on_stage(ctx, cards.messages, node, peer);
+}
+
+/// The two ends, and then another node: the one that the note names, or else a peer of the second end.
+fn cast<'a>(ctx: &RenderContext<'a>, stage: &Stage, node: u32, peer: u32) -> Vec<&'a Node> {
+    let snapshot = ctx.snapshot;
+    let mut indices = vec![node, peer];
+    let mut others = Vec::new();
+    for mention in &stage.mentions {
+        if let Subject::Node(index) = mention.subject {
+            others.push(index);
+        }
+    }
+    if let Some(peer) = snapshot.node(peer) {
+        others.extend(peer.peers.iter().filter_map(|other| other.node));
+    }
+
+    indices.extend(others.into_iter().find(|other| *other != node && *other != peer));
+    indices.into_iter().filter_map(|index| snapshot.node(index)).collect()
+}
+
+fn is_linked(node: &Node, other: &Node) -> bool {
+    node.is_running() && other.is_running() && node.peers.iter().any(|peer| peer.node == Some(other.index))
+}
+
+fn draw_card(ctx: &mut RenderContext<'_>, card: Rect, node: &Node, highest: u64, is_large: bool) {
+    let theme = ctx.theme;
+    let color = ctx.name_style(&node.name);
+    draw_outline(ctx, card, color.not_bold(), !node.is_running());
+    let name_style = ctx.spot(&Subject::Node(node.index), color.bold());
+    ctx.line(layout::inset(card)).put(&format!(" {} ", node.name), name_style);
+
+    let mut inside = card.inner(Margin::new(2, 1));
+    if !node.is_running() {
+        ctx.line(inside).put("isn't running", theme.label);
+        return;
+    }
+
+    let height = format::exact(node.height);
+    let columns = LARGE.columns(&format::exact(highest)) as u16 + 1;
+    if is_large && inside.width >= columns + CARD - 4 {
+        let large;
+        (large, inside) = layout::left(inside, columns);
+        digits::draw(ctx, large, &height, LARGE, color);
+    }
+
+    let headers = Progress::of(node).headers;
+    // Another node may happen to be at the same height.
+    let is_named = ctx.spotlight.names(&Subject::Node(node.index));
+    let height_style = if is_named { ctx.spot(&Subject::Block(node.height), theme.title) } else { theme.title };
+    let (line, below) = layout::top(inside, 1);
+    let (blocks, below) = layout::top(below, 1);
+    let label = format!("height {height}");
+    ctx.line(line).put(&label, height_style);
+    draw_blocks(ctx, blocks, node.height, headers, highest);
+
+    let news = if headers > node.height {
+        format::plural(headers, "header", "headers")
+    } else if let Some(amount) = pending_amount(ctx.snapshot, node) {
+        format!("pays {}", format::coins(amount))
+    } else {
+        return;
+    };
+    let place = if below.is_empty() { layout::left(line, width(&label) as u16 + 2).1 } else { below };
+    ctx.put_spotted(place, &news, theme.warn);
+}
+
+/// The amount of a payment by this node that still waits for a block.
+fn pending_amount(snapshot: &Snapshot, node: &Node) -> Option<u64> {
+    let mut waiting = snapshot.payments.iter().filter(|payment| payment.status.is_waiting());
+    waiting.find(|payment| snapshot.account_name(&payment.transfer.from) == node.name).map(|payment| payment.transfer.amount)
+}
+
+/// A square for each block, which is hollow while the node has only its header. In a long chain, a square stands for several.
+fn draw_blocks(ctx: &mut RenderContext<'_>, row: Rect, height: u64, headers: u64, highest: u64) {
+    let theme = ctx.theme;
+    let [block, header, missing] = ctx.glyphs.set.choose(["■", "□", "·"], ["#", "o", "."]);
+    let per_square = highest.div_ceil(u64::from(row.width).max(1)).max(1);
+
+    let mut writer = ctx.line(row);
+    for square in 1..=highest.div_ceil(per_square) {
+        match square.saturating_mul(per_square).min(highest) {
+            last if last <= height => writer.put(block, theme.ok),
+            last if last <= headers => writer.put(header, theme.warn),
+            _ => writer.put(missing, theme.label),
+        };
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn cards_take_only_what_the_messages_can_spare() {
+        let cards = [(60, 9), (80, 18), (130, 31)].map(|(width, height)| Cards::new(Rect::new(0, 4, width, height), 3, true));
+        assert_eq!(cards.each_ref().map(|cards| (cards.row.height, cards.count)), [(0, 2), (4, 3), (6, 3)]);
+        assert!(cards[1].card(2).right() <= 80);
+    }
+}
