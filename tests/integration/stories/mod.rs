@@ -3,8 +3,8 @@
 mod causes;
 mod controls;
 mod decks;
-mod networks;
 mod hashing;
+mod networks;
 mod presenter;
 mod screens;
 mod subjects;
