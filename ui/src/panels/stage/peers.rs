@@ -41,27 +41,30 @@ struct Table {
     /// Rows from one peer to the next, and those of its bars.
     step: u16,
     thickness: u16,
+    /// Rows above the first peer.
+    lead: u16,
 }
 
 impl Table {
     fn new(area: Rect, rows: usize, longest_name: usize) -> Self {
         let (head, list) = layout::top(area, 1);
-        let step = (usize::from(list.height) / rows.max(1)).clamp(1, MAX_STEP.into()) as u16;
+        let step = ((usize::from(list.height) + 1) / rows.max(1)).clamp(1, MAX_STEP.into()) as u16;
+        let lead = u16::from(step > 1 && rows * usize::from(step) <= list.height.into());
 
         let (names, rest) = layout::left(list, longest_name.min(usize::from(list.width / 3)) as u16 + 4);
         let (roles, rest) = layout::left(rest, ROLE);
         let (reputations, rest) = layout::left(rest, rest.width.saturating_sub(NUMBER + format::RATE_WIDTH as u16 + 1) / 2);
         let (numbers, rates) = layout::left(rest, NUMBER);
-        Self { head, names, roles, reputations, numbers, rates, step, thickness: (step - 1).max(1) }
+        Self { head, names, roles, reputations, numbers, rates, step, thickness: (step - 1).max(1), lead }
     }
 
     fn capacity(&self) -> usize {
-        (self.names.height / self.step).into()
+        ((self.names.height + self.step - self.thickness - self.lead) / self.step).into()
     }
 
-    /// The rows of a peer's bar in a column. The gap between two peers is above it.
+    /// The rows of a peer's bar in a column.
     fn bar(&self, column: Rect, position: usize) -> Rect {
-        let above = position as u16 * self.step + self.step - self.thickness;
+        let above = self.lead + position as u16 * self.step;
         layout::top(layout::top(column, above).1, self.thickness).0
     }
 
@@ -118,13 +121,13 @@ impl<'a> Row<'a> {
         }
     }
 
-    /// Those that the note names come first, so that they are never cut off. Bans and adversaries follow.
-    fn rank(&self, ctx: &RenderContext<'_>) -> (u8, Option<u32>) {
+    /// Those that the note names come first, so that they are never cut off. Bans follow, and then the rarer kind of peers.
+    fn rank(&self, ctx: &RenderContext<'_>, are_most_hostile: bool) -> (u8, Option<u32>) {
         let node = self.node(ctx);
         let rank = match node {
             Some(node) if ctx.spotlight.names(&Subject::Node(node.index)) => 0,
             _ if matches!(self, Self::Ban(_)) => 1,
-            Some(node) if node.adversary.is_some() => 2,
+            Some(node) if node.adversary.is_some() != are_most_hostile => 2,
             _ => 3,
         };
         (rank, node.map(|node| node.index))
@@ -137,7 +140,8 @@ pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, stage: &Stage, selec
     let inside = draw_frame(ctx, area, node, peers.len());
 
     let mut rows: Vec<Row<'_>> = node.bans.iter().map(Row::Ban).chain(peers.iter().copied().map(Row::Peer)).collect();
-    rows.shared_sort_by_key(|row| row.rank(ctx));
+    let are_most_hostile = 2 * ctx.snapshot.adversary_peers(node) > node.peers.len();
+    rows.shared_sort_by_key(|row| row.rank(ctx, are_most_hostile));
     let table = Table::new(inside, rows.len(), rows.iter().map(|row| width(row.name())).max().unwrap_or(0));
     let scale = Scale {
         reputation: peers.iter().map(|peer| peer.reputation.abs()).fold(MIN_REPUTATION, f64::max),
@@ -270,10 +274,11 @@ mod tests {
 
     #[test]
     fn rows_and_bars_grow_with_the_panel() {
-        for (height, step, thickness) in [(4, 1, 1), (8, 2, 1), (13, 4, 3), (40, 5, 4)] {
+        for (height, step, thickness) in [(4, 1, 1), (6, 2, 1), (8, 2, 1), (13, 4, 3), (40, 5, 4)] {
             let table = Table::new(Rect::new(1, 2, 78, height), 3, 6);
             assert_eq!((table.step, table.thickness), (step, thickness));
             assert_eq!(table.bar(table.rates, 2).height, thickness, "the last peer has room");
+            assert!(table.capacity() >= 3);
             assert_eq!(table.rates.right(), 79);
         }
     }

@@ -77,7 +77,8 @@ fn of_nodes(ctx: &RenderContext<'_>) -> Vec<Count> {
 fn of_links(ctx: &RenderContext<'_>) -> Vec<Count> {
     let punched = links::existing(ctx).iter().filter(|(link, _)| link.is_punched).count();
     let text = format!("{} punched", format::plural(punched as u64, "link", "links"));
-    let mut counts = vec![Count { subject: Subject::Figure(StageFigure::Punched), symbol: Kind::Punched.sample(ctx), text }];
+    let mut counts =
+        vec![Count { subject: Subject::Figure(StageFigure::Punched), symbol: (ctx.glyphs.router, ctx.theme.text), text }];
 
     if let Some(node) = node_with_named_peers(ctx) {
         let text = format!("{} of {}", peers(node), node.name);
@@ -100,7 +101,7 @@ fn typical_hops(ctx: &RenderContext<'_>) -> Option<Count> {
         if ctx.spotlight.names(&subject) {
             return Some(Count {
                 subject,
-                symbol: (ctx.glyphs.message, ctx.theme.title),
+                symbol: (ctx.glyphs.arrow, ctx.theme.text),
                 text: format!("{hops} for a typical block"),
             });
         }

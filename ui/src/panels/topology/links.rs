@@ -68,6 +68,10 @@ impl Kind {
             Self::Faint => ctx.theme.border,
             // During a fork, the few colors of a terminal are for the branches.
             Self::Slow | Self::Normal if ctx.ui.summary.has_fork && !ctx.theme.has_palette => ctx.theme.border,
+            // A projector washes out gray lines.
+            Self::Slow | Self::Normal if ctx.ui.stage().is_some() && ctx.theme.has_palette && !ctx.ui.summary.has_fork => {
+                ctx.theme.accent
+            }
             Self::Slow | Self::Normal => ctx.theme.link,
             Self::Punched => ctx.theme.accent,
             Self::Busy => ctx.theme.hot,

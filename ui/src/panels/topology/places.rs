@@ -22,7 +22,7 @@ const MIN_NAME: u16 = 4;
 /// What the frame of a card adds to a label.
 pub(super) const CARD_MARGIN: Margin = Margin::new(2, 1);
 /// The room between two cards in which a link can be seen.
-const CARD_GAP: Margin = Margin::new(4, 1);
+const CARD_GAP: Margin = Margin::new(2, 1);
 
 /// Shares of the width and the height.
 type Point = (f64, f64);

@@ -17,7 +17,7 @@ use ratatui::layout::{Position, Rect};
 use ratatui::widgets::{Block, Widget as _};
 use rumormill_node::shared_sort::SharedSort;
 use rumormill_node::small_map::SmallMap;
-use rumormill_scenario::state::model::{Direction, Snapshot};
+use rumormill_scenario::state::model::{Direction, Reachability, Snapshot};
 use rumormill_scenario::values::format;
 
 /// With more lines, each has only its number.
@@ -79,14 +79,15 @@ impl Line {
 pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, boxes: &Boxes, colors: Option<&Colors<'_>>) {
     let inside = ctx.frame(area, "Network", &super::note(ctx, colors));
     let bundles = bundles(ctx, boxes);
-    let (lines, left_out) = lines(boxes, &bundles, ctx.ui.stage().is_some());
+    let is_on_stage = ctx.ui.stage().is_some();
+    let (lines, left_out) = lines(boxes, &bundles, is_on_stage);
 
     let mut routes: Vec<(Route, Kind)> = lines.iter().map(|line| (line.route, line.kind)).collect();
-    routes.extend(routes_within(boxes, &bundles));
+    routes.extend(routes_within(boxes, &bundles, is_on_stage));
     links::draw(ctx, boxes.area, &routes);
 
     let mut has_arrows = false;
-    if ctx.ui.stage().is_some() {
+    if is_on_stage {
         for line in lines.iter().filter(|line| line.is_upright()) {
             draw_solid(ctx, line);
             if let Some(dialed) = dialed_from_behind_routers(ctx.snapshot, boxes, &bundles[&line.groups]) {
@@ -217,11 +218,14 @@ fn route(boxes: &Boxes, (one, other): (usize, usize)) -> Option<Route> {
 }
 
 /// The links of the groups that have room for lines of their own.
-fn routes_within(boxes: &Boxes, bundles: &SmallMap<(usize, usize), Bundle>) -> Vec<(Route, Kind)> {
+fn routes_within(boxes: &Boxes, bundles: &SmallMap<(usize, usize), Bundle>, is_on_stage: bool) -> Vec<(Route, Kind)> {
     let mut routes = Vec::new();
     for (_, bundle) in bundles.iter().filter(|((one, other), _)| one == other && boxes.groups[*one].is_ring) {
+        // Many dotted lines can't be followed, and the border of the box says that they are punched.
+        let is_solid = is_on_stage && bundle.count(Kind::Punched) == bundle.links.len();
         for ((from, to), kind) in &bundle.links {
-            routes.push((Route::new(boxes.places[*from].cell, boxes.places[*to].cell, 0.0), *kind));
+            let kind = if is_solid { Kind::Normal } else { *kind };
+            routes.push((Route::new(boxes.places[*from].cell, boxes.places[*to].cell, 0.0), kind));
         }
     }
     routes
@@ -229,12 +233,12 @@ fn routes_within(boxes: &Boxes, bundles: &SmallMap<(usize, usize), Bundle>) -> V
 
 /// Replaces the dots of an upright line, if its kind isn't told by their pattern.
 fn draw_solid(ctx: &mut RenderContext<'_>, line: &Line) {
-    if !matches!(line.kind, Kind::Normal | Kind::Hostile | Kind::Named) {
-        return;
-    }
-
-    let is_level = line.route.cell(0.0).y == line.route.cell(1.0).y;
-    let symbol = if is_level { ctx.glyphs.border.horizontal_top } else { ctx.glyphs.border.vertical_left };
+    let [level, vertical] = match line.kind {
+        Kind::Normal | Kind::Hostile | Kind::Named => [ctx.glyphs.border.horizontal_top, ctx.glyphs.border.vertical_left],
+        Kind::Selected => ctx.glyphs.set.choose(["━", "┃"], ["=", "#"]),
+        _ => return,
+    };
+    let symbol = if line.route.cell(0.0).y == line.route.cell(1.0).y { level } else { vertical };
     let style = line.kind.style(ctx);
     for cell in line.route.cells().flatten() {
         ctx.line(Rect::new(cell.x, cell.y, 1, 1)).put(symbol, style);
@@ -276,10 +280,13 @@ fn draw_arrowhead(ctx: &mut RenderContext<'_>, line: &Line, group: usize) {
     ctx.line(cell).put(symbol, style);
 }
 
+fn is_true_of_all(ctx: &RenderContext<'_>, group: &Group, test: fn(Reachability) -> bool) -> bool {
+    group.members.iter().all(|member| ctx.snapshot.nodes.get(*member).is_some_and(|node| test(node.reachability)))
+}
+
 /// On a stage, it also says whether all of its nodes are behind routers.
 fn title(ctx: &RenderContext<'_>, group: &Group, columns: usize) -> String {
-    let mut nodes = group.members.iter().map(|member| ctx.snapshot.nodes.get(*member));
-    let is_hidden = nodes.all(|node| node.is_some_and(|node| node.reachability.is_behind_router()));
+    let is_hidden = is_true_of_all(ctx, group, |known| known.is_behind_router());
     let long = format!(" {}, behind NAT ", group.name);
     if is_hidden && ctx.ui.stage().is_some() && width(&long) <= columns {
         long
@@ -300,7 +307,9 @@ fn draw_box(ctx: &mut RenderContext<'_>, group: &Group, within: Option<&Bundle>)
     let title = title(ctx, group, borders.width.into());
     ctx.line(borders).put(&title, style.bold());
 
+    let is_strict = is_true_of_all(ctx, group, |known| matches!(known, Reachability::BehindRouter { keeps_port: false, .. }));
     let texts = match within {
+        None if is_strict && ctx.ui.stage().is_some() => vec!["its NAT picks random ports".to_owned(), "random ports".to_owned()],
         None if group.members.len() > 1 => vec!["no links between them".to_owned(), "no links".to_owned()],
         Some(bundle) if !group.is_ring || ctx.ui.stage().is_some() => {
             let labels = bundle.labels();
