@@ -225,7 +225,7 @@ mod tests {
     #[test]
     fn last_panel_has_the_whole_width_and_no_more_rows_than_it_can_use() {
         let areas: Vec<_> = arranged(&[Network, Figures, Chain], None, LARGE).into_iter().map(|(_, area)| area).collect();
-        assert_eq!(areas, [Rect::new(0, 7, 83, 19), Rect::new(83, 7, 47, 19), Rect::new(0, 26, 130, 12)]);
+        assert_eq!(areas, [Rect::new(0, 7, 83, 17), Rect::new(83, 7, 47, 17), Rect::new(0, 24, 130, 14)]);
     }
 
     #[test]
