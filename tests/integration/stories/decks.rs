@@ -131,7 +131,7 @@ mod demos_play {
 
         majority_attack: "majority-attack" shows ["height of mallory", "secret", "6 confirmations"];
 
-        selfish_mining: "selfish-mining" shows ["pool 33%", "secret"];
+        selfish_mining: "selfish-mining" shows ["33%", "honest 67%", "secret"];
 
         fee_market: "fee-market" shows ["have to wait", "alice pays shop, fee 0.01", "bob pays shop, fee 2.00"];
 
@@ -175,7 +175,7 @@ mod lessons_play {
 
         random_variation: 8 shows ["blocks found"];
 
-        selfish_mining: 9 shows ["share of the main chain", "pool 30%"];
+        selfish_mining: 9 shows ["share of the main chain", "30%"];
 
         eclipse: 10 shows ["height of n29"];
 

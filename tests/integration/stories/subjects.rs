@@ -1,9 +1,11 @@
 //! Whatever a note names is in its picture, and stands out there.
 
 use super::presenter::{DESKTOP, PROJECTOR, Presenter};
+use super::small_preset;
+use rumormill_ui::KeyCode;
 
 /// Numbers in notes that are part of a name, and say nothing about the run.
-const NAMES: [&str; 2] = ["51% attack", "Lesson 12"];
+const NAMES: &[&str] = &["51% attack", "Lesson 12", "95% of the nodes"];
 
 /// The words of a text, without the punctuation around them.
 fn words(text: &str) -> impl Iterator<Item = &str> {
@@ -40,4 +42,36 @@ pub(super) fn faults(presenter: &mut Presenter) -> Vec<String> {
         }
     }
     faults
+}
+
+/// A ring of four miners that has these panels, and waits at this note after a minute.
+fn at_note(stage: &str, note: &str) -> Presenter {
+    let timeline = format!("timeline = [{{ at = '1m', pause = true, note = '{note}' }}]");
+    let nodes = "nodes = { count = 4, mining = { nodes = 'all', block_time = '5s' } }";
+    Presenter::of_demo(&small_preset(&format!("engine = 'simulation'\n{stage}\n{timeline}\n{nodes}")))
+}
+
+#[test]
+fn stage_adds_the_figure_that_a_note_names() {
+    let mut presenter = at_note("stage = [{ panel = 'network' }]", "The miners have found {mined}.");
+    assert!(presenter.picture(PROJECTOR).contains("So far"), "{}", presenter.drawing(PROJECTOR));
+    assert_eq!(faults(&mut presenter), [""; 0]);
+}
+
+#[test]
+fn panel_about_the_note_is_the_last_to_give_way() {
+    let stage = "stage = [{ panel = 'curve', figure = 'mined' }, { panel = 'mempool' }, { panel = 'figures', show = ['stale'] }]";
+    assert!(!at_note(stage, "Look.").picture(PROJECTOR).contains("Over time"));
+    assert!(at_note(stage, "The miners have found {mined}.").picture(PROJECTOR).contains("Over time"));
+}
+
+#[test]
+fn what_no_panel_shows_gets_a_line_until_the_run_goes_on() {
+    let mut presenter = at_note("stage = [{ panel = 'figures', show = ['stale'] }]", "n2 aims for {block_time}, unlike n99.");
+    let picture = presenter.picture(PROJECTOR);
+    assert!(picture.contains("n2 is at block") && picture.contains("block time: 5 seconds"), "{picture}");
+    assert!(!picture.contains("n99"), "{picture}");
+
+    presenter.press(KeyCode::PageDown);
+    assert!(!presenter.picture(PROJECTOR).contains("block time"));
 }

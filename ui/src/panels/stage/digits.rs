@@ -109,7 +109,8 @@ pub(super) fn draw_character(ctx: &mut RenderContext<'_>, area: Rect, character:
 /// The rows of an ASCII character, each with its leftmost pixel in the lowest bit.
 fn glyph(character: char) -> [u8; 8] {
     match character {
-        '.' | ',' => BASIC_LEGACY[character as usize].map(|row| row >> 1),
+        '.' => BASIC_LEGACY[character as usize].map(|row| row >> 2),
+        ',' => BASIC_LEGACY[character as usize].map(|row| row >> 1),
         // The font's zero has a slash, which makes it look like an eight.
         '0' => BASIC_LEGACY[usize::from(b'O')],
         _ => BASIC_LEGACY[character as usize],

@@ -13,7 +13,7 @@ const GUTTER: u16 = 2;
 /// How much a figure matters on its slide.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Rank {
-    /// It's the point of the note, or the note names no figure.
+    /// It's the point of the note.
     Lead,
     /// Its digits are smaller than those of a lead.
     Background,
@@ -63,7 +63,13 @@ pub(super) fn cells(figures: &[(Rank, &Content)], area: Rect, largest: DigitSize
     for lead in DigitSize::LARGEST_FIRST.into_iter().filter(|size| *size <= largest) {
         for background in DigitSize::LARGEST_FIRST.into_iter().filter(|size| *size < lead || *size == DigitSize::Text) {
             let scaled = scale(figures, lead, background);
-            if let Some(cells) = column(&scaled, area, 1).or_else(|| row(&scaled, area)).or_else(|| column(&scaled, area, 0)) {
+            if let Some(cells) = column(&scaled, area, 1).or_else(|| row(&scaled, area)) {
+                return cells;
+            }
+            // Only the smaller sizes are worth the loss of the gaps.
+            if scaled.iter().all(|figure| figure.size <= DigitSize::Wide)
+                && let Some(cells) = column(&scaled, area, 0)
+            {
                 return cells;
             }
         }
@@ -150,6 +156,7 @@ mod tests {
     #[test]
     fn point_of_the_note_has_the_largest_digits() {
         assert_eq!(sizes([Background, Lead], 40, 15), [Wide, Huge]);
+        assert_eq!(sizes([Background; 2], 120, 30), [Tall; 2]);
         assert_eq!(sizes([Lead, Background], 40, 8), [Wide, Text]);
     }
 

@@ -59,7 +59,7 @@ fn ranks(stage: &Stage, figures: &[StageFigure]) -> Vec<Rank> {
     if leads.iter().any(|figure| !added.contains(figure)) {
         leads.retain(|figure| !added.contains(figure));
     }
-    figures.iter().map(|figure| if leads.is_empty() || leads.contains(&figure) { Rank::Lead } else { Rank::Background }).collect()
+    figures.iter().map(|figure| if leads.contains(&figure) { Rank::Lead } else { Rank::Background }).collect()
 }
 
 pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, stage: &Stage, title: Option<&str>, figures: &[StageFigure]) {
