@@ -273,3 +273,27 @@ fn node_goes_on_when_its_lines_cannot_be_written() {
     }
     assert_eq!(node.0.try_wait().unwrap(), None, "the node has ended");
 }
+
+#[test]
+fn seeds_warn_about_a_story_that_leaves_its_script() {
+    let directory = tempfile::tempdir().unwrap();
+    for (entry, reason) in [
+        ("{ at = '5s', if = ['down = 0'], note = 'Fine.' }", None),
+        // The run is too short for it, which isn't the fault of the story.
+        ("{ at = '25s', note = 'Late.' }", None),
+        (
+            "{ at = '5s', if = ['down = 2'], note = 'Down.' }",
+            Some(r#"0:05, before "Down.": it needs "down = 2", but down is 0 nodes"#),
+        ),
+        ("{ when = 'ban', note = 'Banned.' }", Some(r#"0:30, before "Banned.": it waits for the event "ban""#)),
+    ] {
+        let timeline = format!("timeline=[{entry}]");
+        let duration = if reason.is_some() { "30s" } else { "20s" };
+        let arguments = ["--seeds", "5..6", "--duration", duration, "--set", "stage=[{ panel = 'chain' }]", "--set", &timeline];
+        let (code, _, errors) = run(cluster(directory.path(), &arguments));
+        assert_eq!(code, Some(0), "{errors}");
+
+        let warning = format!("with seed 6, the story left its script at {}", reason.unwrap_or_default());
+        assert_eq!(errors.contains(&warning), reason.is_some(), "{entry}: {errors}");
+    }
+}

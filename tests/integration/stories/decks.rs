@@ -55,6 +55,10 @@ fn check_deck(mut presenter: Presenter, subject: &[&str]) -> Vec<Slide> {
         assert!(note.split(' ').all(|word| screen.contains(word)), "{note:?} is cut off:\n{screen}");
         slides.push(slide(&mut presenter));
         if presenter.is_at_end() {
+            let sequel = presenter.shown().stage.as_ref().and_then(|stage| stage.sequel.as_ref());
+            if sequel.is_some_and(|sequel| !screen.contains(&sequel.command())) {
+                faults.push(format!("the ending doesn't offer {sequel:?}:\n{screen}"));
+            }
             break;
         }
         presenter.next();

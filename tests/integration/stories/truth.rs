@@ -102,6 +102,12 @@ const STATEMENTS: &[Statement] = &[
     ("that needs no luck", |run| hostile_power(run) >= 49 && has_reversal(run)),
     ("this is no 51% attack", |run| hostile_power(run) <= 50),
     ("hasn't taken back a single payment", |run| !has_reversal(run)),
+    ("no hole has been punched", |run| run.links.iter().all(|link| !link.is_punched)),
+    ("have no peer left", |run| running(run).all(|node| node.peers.is_empty())),
+    ("isn't surrounded", |run| !subject(run).peers.is_empty() && !has_only_hostile_peers(run)),
+    ("keeps up with the network", |run| subject(run).lag <= 1),
+    ("gets away with it", |run| running(run).all(|node| node.bans.is_empty())),
+    ("the chain hasn't forked", |run| run.fork().is_none()),
     ("The pool has published its branch", |run| !run.reorgs.is_empty()),
     // The first burst that finds a peer comes after a tenth of a second.
     ("All is still quiet", |run| run.clock.elapsed.as_millis() < 100),
@@ -159,11 +165,9 @@ fn every_statement_is_in_a_demo() {
 
 #[test]
 fn settings_that_break_a_claim_end_the_story_but_not_the_stage() {
-    for (name, change, false_note) in [
-        ("behind-routers", "nodes.hole_punching=false", "from hole punching remain"),
-        ("handshake", "links.latency=1s", "they have exchanged handshakes"),
-        ("eclipse", "adversary.nodes=n0", "it's eclipsed"),
-    ] {
+    for (name, change, false_note) in
+        [("handshake", "links.latency=1s", "they have exchanged handshakes"), ("eclipse", "adversary.nodes=n0", "it's eclipsed")]
+    {
         let mut presenter = Presenter::of_demo(&demo(name, &[change]));
         check_to_end(&mut presenter);
 

@@ -30,6 +30,38 @@ fn majority_attack_fails_without_a_majority() {
     check_ending("majority-attack", "nodes.group.0.hash_power=30%", "This time it does");
 }
 
+#[test]
+#[ignore = "takes long: `.ci/run` plays it"]
+fn small_pool_earns_less_than_its_share() {
+    check_ending("selfish-mining", "nodes.group.0.hash_power=10%", "It doesn't pay");
+}
+
+#[test]
+#[ignore = "takes long: `.ci/run` plays it"]
+fn honest_peer_prevents_an_eclipse() {
+    check_ending("eclipse", "topology.link.0.to=n0..n2,n9", "keeps up with the network");
+}
+
+#[test]
+fn slow_flood_goes_unpunished() {
+    check_ending("spam", "adversary.messages_per_second=500", "gets away with it");
+}
+
+#[test]
+fn network_without_hole_punching_falls_apart() {
+    check_ending("behind-routers", "nodes.hole_punching=false", "only one branch has survived");
+}
+
+#[test]
+fn short_partition_causes_no_fork() {
+    check_ending("partition-heal", "timeline.2.fault.for=2s", "hasn't forked");
+}
+
+#[test]
+fn large_blocks_need_no_fee_market() {
+    check_ending("fee-market", "chain.max_transactions=200", "nobody has to outbid");
+}
+
 /// A ring of three nodes with these entries.
 fn story(entries: &str) -> Presenter {
     let text = format!("duration = '20s'\nstage = [{{ panel = 'network' }}]\nnodes.count = 3\ntimeline = [{entries}]");
