@@ -69,7 +69,8 @@ impl ScenarioRunner<'_> {
         // The preset promises nothing about a run that the user has changed.
         let graded = self.checker.failures().filter(|failure| failure.is_of_protocol() || !self.is_play);
         let new: Vec<_> = graded.chain(disagreement).filter(is_new).collect();
-        if !new.is_empty() && self.stops_at_failures() {
+        let stage = self.story.staging.as_ref().map(|staging| &staging.stage);
+        if new.iter().any(|failure| failure.interrupts(stage)) && self.stops_at_failures() {
             self.set_pace(self.pace.speed, true);
             self.publish_expectations();
         }

@@ -165,9 +165,10 @@ fn every_statement_is_in_a_demo() {
 
 #[test]
 fn settings_that_break_a_claim_end_the_story_but_not_the_stage() {
-    for (name, change, false_note) in
-        [("handshake", "links.latency=1s", "they have exchanged handshakes"), ("eclipse", "adversary.nodes=n0", "it's eclipsed")]
-    {
+    for (name, change, false_note) in [
+        ("handshake", "links.latency=1s", "they have exchanged handshakes"),
+        ("behind-routers", "timeline.2.at=40s", "What if all the public nodes fail"),
+    ] {
         let mut presenter = Presenter::of_demo(&demo(name, &[change]));
         check_to_end(&mut presenter);
 

@@ -9,6 +9,7 @@ fn check_ending(name: &str, change: &str, words: &str) {
     loop {
         let screen = presenter.screen(PROJECTOR);
         println!("{}", presenter.drawing(PROJECTOR));
+        assert!(!screen.contains("V Stage"), "a missed expectation has opened a view:\n{screen}");
         truth::check_slide(&presenter);
         assert!(presenter.note().split(' ').all(|word| screen.contains(word)), "the note is cut off:\n{screen}");
         if presenter.is_at_end() {

@@ -39,7 +39,7 @@ impl Failures {
     pub(super) fn halt_at(&mut self, snapshot: &Snapshot) -> Option<Halt> {
         let seen = std::mem::replace(&mut self.seen, snapshot.failures.len());
         let latest = snapshot.failures.get(seen..)?.last()?;
-        if snapshot.controls.pause {
+        if snapshot.controls.pause && latest.interrupts(snapshot.stage.as_deref()) {
             return Some(Halt::Run);
         }
 

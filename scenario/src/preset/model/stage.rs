@@ -40,6 +40,9 @@ pub struct Stage {
     pub main_panel: Option<PanelKind>,
     /// A claim of the story hasn't held, or what it waited for hasn't happened. No more notes follow.
     pub is_off_script: bool,
+    /// The story has turned to an entry with `what_if`.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub is_alternative: bool,
     /// The story opens with a note, so the description of the run needn't fill in for one.
     pub has_introduction: bool,
     /// The nodes on each side of the story's partition. They are drawn apart from the start, so that they never move.

@@ -279,7 +279,9 @@ impl Player {
             }
             let pauses = match &self.playhead.next {
                 Some((.., Record::Control { control: RunEvent::Scene(scene), .. })) => scene.pause,
-                Some((.., Record::Control { control: RunEvent::Failure { .. }, .. })) => true,
+                Some((.., Record::Control { control: RunEvent::Failure { failure }, .. })) => {
+                    failure.interrupts(self.playhead.run_state.base.stage.as_deref())
+                }
                 _ => false,
             };
             self.playhead.play(&mut self.checkpoints, self.interval);

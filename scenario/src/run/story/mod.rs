@@ -153,6 +153,9 @@ impl Story {
     pub(super) fn next(&mut self, run: RunView<'_>) -> Option<Cue> {
         if let Some((position, values)) = self.next_alternative(run) {
             self.storyline = Storyline::Alternative(position);
+            if let Some(staging) = &mut self.staging {
+                staging.stage.is_alternative = true;
+            }
             return Some(self.cue(position, values, run.elapsed));
         }
 

@@ -1,5 +1,6 @@
 //! Why a run has failed.
 
+use crate::preset::Stage;
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
@@ -58,5 +59,10 @@ impl RunFailure {
     /// Whether it is a violation or an error, which decide a run at once.
     pub fn is_of_protocol(&self) -> bool {
         matches!(self.kind, FailureKind::Violation(_) | FailureKind::Error(_))
+    }
+
+    /// Whether a dashboard stops at it. An alternative story is about a run that goes otherwise than its preset expects.
+    pub fn interrupts(&self, stage: Option<&Stage>) -> bool {
+        self.is_of_protocol() || stage.is_none_or(|stage| !stage.is_alternative)
     }
 }
