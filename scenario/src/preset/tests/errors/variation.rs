@@ -12,7 +12,7 @@ fn random_faults() {
         ),
         (
             random("evry = \"1m\"\nfault = { kill = \"n3\" }"),
-            "unknown key `evry` in [[timeline]] | evry | did you mean `every`? | allowed: at, fault, name, note, pause, view, select, stage, speed, main_panel, if, every, until, enabled, session, when, nodes, payers, at_least, after, before, delay, repeat",
+            "unknown key `evry` in [[timeline]] | evry | did you mean `every`? | allowed: at, fault, name, note, pause, view, select, stage, speed, main_panel, if, every, until, enabled, session, when, nodes, payers, at_least, after, before, delay, repeat, what_if",
         ),
         (random("every = \"1m\""), "`fault` is missing in [[timeline]] | [[timeline]] |  | fault: a table"),
         (
