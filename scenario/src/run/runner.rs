@@ -270,7 +270,9 @@ impl<'a> ScenarioRunner<'a> {
 
     /// Lets a simulation run as fast as it can up to a moment, and pauses it exactly there, and nowhere before.
     pub fn skip_to(&mut self, moment: Duration) {
-        self.goal = Some(moment);
+        // A payment can be due within a microsecond, and a note with it. The clock shows both at the start of that microsecond.
+        const REST_OF_TICK: Duration = Duration::from_nanos(999);
+        self.goal = Some(moment.saturating_add(REST_OF_TICK));
         self.release_scenes();
     }
 

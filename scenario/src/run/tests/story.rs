@@ -152,6 +152,28 @@ fn run_skips_past_pauses_to_an_exact_moment_and_takes_the_speed_of_its_story() {
 }
 
 #[test]
+fn skipping_to_the_time_of_a_note_shows_that_note() {
+    // Its second note comes with a payment, between two microseconds.
+    let (name, text) = crate::BUILT_IN.iter().find(|(name, _)| *name == "partition-heal").unwrap();
+    let preset = Preset::parse(name, text).unwrap();
+    let whole = skipped_to(preset.clone(), Duration::from_secs(29));
+    let (at, _) = whole.note().unwrap();
+
+    let linked = skipped_to(preset, at);
+    assert_eq!(linked.note(), whole.note());
+    assert!(linked.waits_for_reader());
+}
+
+fn skipped_to(preset: Preset, moment: Duration) -> Arc<crate::state::model::Snapshot> {
+    let mut simulation = crate::run::LiveSimulation::start(preset, None, std::rc::Rc::new(|_, _| String::new()));
+    simulation.skip_to(moment);
+    while simulation.is_skipping() {
+        simulation.turn();
+    }
+    simulation.snapshot(Duration::ZERO)
+}
+
+#[test]
 fn story_is_written_as_it_was_read() {
     let preset = Preset::parse("small", &format!("timeline = [{SPLIT}]\n{}", quiet())).unwrap();
     assert_eq!(Preset::parse("small", &preset.to_toml()).unwrap().triggers, preset.triggers);
