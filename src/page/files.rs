@@ -6,12 +6,42 @@ use http::header::{self, HeaderValue};
 use http::{Method, Request, Response, StatusCode};
 use http_body_util::Full;
 use hyper::body::Bytes;
-use rumormill_node::util::FixedHasher;
+use rumormill_node::util::{FixedHasher, lock};
 use std::hash::{Hash, Hasher};
 use std::io::{self, Write};
-use std::path::Path;
+use std::path::{Path, PathBuf};
+use std::sync::Mutex;
 
 type Answer = Response<Full<Bytes>>;
+
+/// The latest version of each file that was asked for with compression. A whole class asks for the program at the same moment.
+#[derive(Debug, Default)]
+pub(super) struct Compressed(Mutex<Vec<CompressedFile>>);
+
+#[derive(Debug)]
+struct CompressedFile {
+    path: PathBuf,
+    tag: String,
+    bytes: Bytes,
+}
+
+impl Compressed {
+    fn get(&self, path: &Path, tag: &str, content: &[u8]) -> io::Result<Bytes> {
+        // Others wait for the result, which is quicker than compressing it too.
+        let mut files = lock(&self.0);
+        if let Some(known) = files.iter().find(|file| file.path == path && file.tag == tag) {
+            return Ok(known.bytes.clone());
+        }
+
+        let mut encoder = GzEncoder::new(Vec::new(), Compression::fast());
+        encoder.write_all(content)?;
+        let bytes = Bytes::from(encoder.finish()?);
+
+        files.retain(|file| file.path != path);
+        files.push(CompressedFile { path: path.to_owned(), tag: tag.to_owned(), bytes: bytes.clone() });
+        Ok(bytes)
+    }
+}
 
 /// The type of a file of the page. Other files, and those in other directories, are not served.
 fn content_type(name: &str) -> Option<&'static str> {
@@ -34,7 +64,7 @@ pub(super) fn error(status: StatusCode) -> Answer {
 }
 
 /// Reads the file, so it blocks.
-pub(super) fn respond(request: &Request<()>, directory: &Path) -> Answer {
+pub(super) fn respond(request: &Request<()>, directory: &Path, compressed: &Compressed) -> Answer {
     if !matches!(*request.method(), Method::GET | Method::HEAD) {
         let mut refusal = error(StatusCode::METHOD_NOT_ALLOWED);
         refusal.headers_mut().insert(header::ALLOW, HeaderValue::from_static("GET, HEAD"));
@@ -42,13 +72,13 @@ pub(super) fn respond(request: &Request<()>, directory: &Path) -> Answer {
     }
     let name = request.uri().path().strip_prefix('/').filter(|name| !name.is_empty()).unwrap_or("index.html");
     let Some(kind) = content_type(name) else { return error(StatusCode::NOT_FOUND) };
-    file(request, &directory.join(name), kind).unwrap_or_else(|failure| match failure.kind() {
+    file(request, &directory.join(name), kind, compressed).unwrap_or_else(|failure| match failure.kind() {
         io::ErrorKind::NotFound => error(StatusCode::NOT_FOUND),
         _ => error(StatusCode::INTERNAL_SERVER_ERROR),
     })
 }
 
-fn file(request: &Request<()>, path: &Path, kind: &str) -> io::Result<Answer> {
+fn file(request: &Request<()>, path: &Path, kind: &str, compressed: &Compressed) -> io::Result<Answer> {
     let content = std::fs::read(path)?;
     let mut hasher = FixedHasher::default();
     content.hash(&mut hasher);
@@ -66,10 +96,7 @@ fn file(request: &Request<()>, path: &Path, kind: &str) -> io::Result<Answer> {
     let response = if is_known {
         response.status(StatusCode::NOT_MODIFIED).body(Full::default())
     } else if accepts_gzip(request) {
-        // A whole class asks at the same moment.
-        let mut encoder = GzEncoder::new(Vec::new(), Compression::fast());
-        encoder.write_all(&content)?;
-        response.header(header::CONTENT_ENCODING, "gzip").body(encoder.finish()?.into())
+        response.header(header::CONTENT_ENCODING, "gzip").body(compressed.get(path, &tag, &content)?.into())
     } else {
         response.body(content.into())
     };
@@ -114,21 +141,41 @@ mod tests {
         for name in ["index.html", "rumormill_bg.wasm", "secret", "secret.key", ".js", "../outer.js", "inner/more.js"] {
             fs::write(page.join(name), name).unwrap();
         }
-        let get = |path| respond(&Request::get(path).body(()).unwrap(), &page);
+        let get = |path| respond(&Request::get(path).body(()).unwrap(), &page, &Compressed::default());
         assert_eq!((body(get("/")), body(get("/rumormill_bg.wasm"))), ("index.html".into(), "rumormill_bg.wasm".into()));
         for path in
             ["/secret", "/secret.key", "/.js", "/../outer.js", "/%2e%2e/outer.js", "/inner/more.js", "/index.html/", "/none.js"]
         {
             assert_eq!(get(path).status(), 404, "{path}");
         }
-        assert_eq!(respond(&Request::post("/").body(()).unwrap(), &page).status(), 405);
+        assert_eq!(respond(&Request::post("/").body(()).unwrap(), &page, &Compressed::default()).status(), 405);
+    }
+
+    #[test]
+    fn each_version_of_a_file_is_compressed_once() {
+        let directory = tempfile::tempdir().unwrap();
+        let path = directory.path().join("page.js");
+        let request = Request::get("/page.js").header(header::ACCEPT_ENCODING, "gzip").body(()).unwrap();
+        let compressed = Compressed::default();
+
+        fs::write(&path, "first").unwrap();
+        let first = body(respond(&request, directory.path(), &compressed));
+        let again = body(respond(&request, directory.path(), &compressed));
+        assert_eq!(first.as_ptr(), again.as_ptr());
+
+        fs::write(&path, "other").unwrap();
+        let changed = body(respond(&request, directory.path(), &compressed));
+        assert_eq!(io::read_to_string(flate2::read::GzDecoder::new(&changed[..])).unwrap(), "other");
+        assert_eq!(lock(&compressed.0).len(), 1);
     }
 
     #[test]
     fn files_are_compressed_and_revalidated() {
         let directory = tempfile::tempdir().unwrap();
         let write = |text: &str| fs::write(directory.path().join("page.js"), text).unwrap();
-        let get = |name, value: &str| respond(&Request::get("/page.js").header(name, value).body(()).unwrap(), directory.path());
+        let get = |name, value: &str| {
+            respond(&Request::get("/page.js").header(name, value).body(()).unwrap(), directory.path(), &Compressed::default())
+        };
         write("first");
         let answer = get(header::ACCEPT_ENCODING, "br, gzip");
         let tag = answer.headers()[header::ETAG].to_str().unwrap().to_owned();

@@ -40,6 +40,7 @@ const HEADERS: Duration = Duration::from_secs(10);
 #[derive(Clone, Debug)]
 pub(crate) struct Site {
     directory: Arc<Path>,
+    compressed: Arc<files::Compressed>,
     /// The port of the node that the page may connect to.
     node: Option<u16>,
     /// Origins under which a proxy may serve the page of a class, such as `https://class.example.org`.
@@ -59,7 +60,7 @@ impl Site {
         };
         let directory = given.or_else(of_program).unwrap_or_else(|| "web".into());
         match REQUIRED.iter().find(|name| !directory.join(name).is_file()) {
-            None => Ok(Self { directory: directory.into(), node: None, origins: Arc::default() }),
+            None => Ok(Self { directory: directory.into(), compressed: Arc::default(), node: None, origins: Arc::default() }),
             Some(name) => Err(CliError::Usage(format!(
                 "{} is missing: build the page with scripts/web in a checkout, and name its directory with --directory dist/web",
                 directory.join(name).display()
@@ -124,7 +125,8 @@ pub(crate) async fn serve(listener: TcpListener, site: Site) {
                 let host = request.headers().get(HOST).and_then(|host| host.to_str().ok());
                 let policy = site.policy(host);
                 let request = request.map(drop);
-                let answer = tokio::task::spawn_blocking(move || files::respond(&request, &site.directory)).await;
+                let answer =
+                    tokio::task::spawn_blocking(move || files::respond(&request, &site.directory, &site.compressed)).await;
                 let mut response = answer.unwrap_or_else(|_| files::error(StatusCode::INTERNAL_SERVER_ERROR));
                 response.headers_mut().insert(CONTENT_SECURITY_POLICY, policy);
                 Ok::<_, Infallible>(response)
@@ -153,7 +155,8 @@ mod tests {
 
     #[test]
     fn page_of_a_class_connects_to_its_node_only() {
-        let site = Site { directory: Path::new("web").into(), node: Some(8080), origins: Arc::default() };
+        let site =
+            Site { directory: Path::new("web").into(), compressed: Arc::default(), node: Some(8080), origins: Arc::default() };
         for host in ["192.168.1.5:9080", "192.168.1.5", "[fe80::1]:9080", "localhost:9080"] {
             let policy = site.policy(Some(host));
             let address = format!("connect-src 'self' ws://{}:8080;", host.trim_end_matches(":9080"));
