@@ -77,6 +77,10 @@ class Browser:
         self.wait(lambda: self.run(FIND_ON_CANVAS, part), f"the dashboard does not show {part!r}")
         self.tap("viewport", *map(round, self.run(FIND_ON_CANVAS, part)), "mouse")
 
+    def shows(self, part):
+        """Whether a text is on the canvas now."""
+        return bool(self.run(FIND_ON_CANVAS, part))
+
     def tap(self, origin, x, y, pointer):
         move = {"type": "pointerMove", "origin": origin, "x": x, "y": y, "duration": 0}
         steps = [move, {"type": "pointerDown", "button": 0}, {"type": "pointerUp", "button": 0}]

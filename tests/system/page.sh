@@ -58,6 +58,25 @@ def buttons():
 
 point, is_shown = browser.point, browser.is_shown
 
+def grid():
+    """The size of a cell in CSS pixels, and the number of rows."""
+    return run("const [cell] = cells.values(), { height } = document.getElementById('screen');"
+               "return cell ? [cell.height / devicePixelRatio, height / cell.height] : [0, 0]")
+
+
+def set_bandwidth(bytes_per_second):
+    browser.devtools("Network.emulateNetworkConditions", offline=False, latency=0, downloadThroughput=bytes_per_second, uploadThroughput=-1)
+
+
+browser.devtools("Network.enable")
+set_bandwidth(200_000)
+open_page("")
+wait(lambda: is_shown("welcome"), "there is no first screen")
+point("demo")
+wait(lambda: is_shown("progress") and 0 < run("return document.getElementById('progress').value") < 1, "loading shows no progress")
+check(not is_shown("welcome"), "a click has no effect while the program loads")
+set_bandwidth(-1)
+
 open_page("")
 wait(lambda: is_shown("welcome"), "there is no first screen")
 check(not is_shown("play") and not is_shown("link"), "the first screen has buttons of a run")
@@ -65,9 +84,15 @@ point("demo")
 wait(lambda: "has 12 nodes" in text("note") and is_waiting(), "the demo does not wait at its first step")
 check(not is_shown("welcome"), "a running demo shows what does not apply")
 first, places = text("note"), buttons()
-next_step()
+point("continue")
+wait(lambda: text("continue") == "Skip", "the page does not offer to skip ahead")
+check(text("note") == "" and "skip ahead" in text("approach"), "the old note does not give way")
+point("continue")
+wait(is_waiting, "Skip does not lead to the next step")
 second = text("note")
 check(buttons() == places, "the buttons have moved")
+check(not is_shown("loading"), "the page still says that it loads")
+wait(lambda: run("return location.hash") == "#partition-heal&step=2", "the address does not follow the steps")
 point("previous")
 wait(lambda: text("note") == first and text("moment") == "0:01", "Back does not lead to the previous step")
 press("PageDown")
@@ -88,14 +113,36 @@ wait(lambda: "→ mallory" in text("text"), "the stage does not show the payment
 wait(lambda: run("return document.querySelectorAll('#steps span').length") == 4, "the slider does not mark all steps")
 picture("stage")
 
-# A link that is copied in a pause opens at that pause, which is not at a whole second.
+for width, height, cell_heights in [(1920, 1080, range(24, 40)), (390, 844, range(11, 16)), (844, 390, range(12, 16))]:
+    browser.devtools("Emulation.setDeviceMetricsOverride", width=width, height=height, deviceScaleFactor=1, mobile=width < 1000)
+    wait(lambda: grid()[0] in cell_heights and grid()[1] >= 21, f"the cells do not suit {width}x{height}")
+    wait(lambda: browser.shows("step 2 of"), f"there is no stage at {width}x{height}")
+    check(run("const { scrollHeight, clientHeight } = document.querySelector('main'); return scrollHeight <= clientHeight"),
+          f"the stage is cut off at {width}x{height}")
+    picture(f"stage-{width}")
+browser.devtools("Emulation.clearDeviceMetricsOverride")
+
+# Typing goes into the editor that was just opened, and to the dashboard when nothing has the focus.
+point("change")
+browser.type("#x")
+check(run("return document.getElementById('preset').value").startswith("#x"), "typing does not go into the editor")
+point("change")
+run("document.activeElement.blur()")
+browser.type("?")
+wait(lambda: browser.shows("all keys and words"), "keys are lost when nothing has the focus")
+
+# A link opens the step that was on the screen, which need not be the latest.
 open_page("#spam&speed=10x")
 wait(is_waiting, "the demo does not pause")
 next_step()
-note, link = text("note"), browser.copy_link()
-check(link.endswith("at=0:03.25"), f"the link has no exact moment: {link}")
+note = text("note")
+next_step()
+point("previous")
+wait(lambda: text("note") == note, "Back does not lead to the previous step")
+link = browser.copy_link()
+check(link.endswith("step=2"), f"the link has no step: {link}")
 browser.open(link)
-wait(lambda: is_waiting() and text("note") == note, "a copied link does not open at its pause")
+wait(lambda: is_waiting() and text("note") == note, "a copied link does not open at its step")
 
 open_page("#partition-heal&seed=7&at=0:45")
 wait(lambda: "paused" in text("text").lower() and "0:45" in text("text"), "the link does not lead to its moment")
@@ -190,6 +237,15 @@ picture("text")
 
 open_page("#lesson-0")
 wait(is_waiting, "the lesson does not start")
+browser.type(" q1")
+wait(lambda: browser.shows("world q1"), "typing does not go into the text to hash")
+browser.devtools("Emulation.setTouchEmulationEnabled", enabled=True)
+next_step()
+point("hashed", "touch")
+wait(lambda: run("return document.activeElement.id") == "hashed", "a tap does not select the text to hash")
+browser.devtools("Input.insertText", text="23")
+wait(lambda: browser.shows("world q123"), "a touch screen cannot change the text to hash")
+browser.devtools("Emulation.setTouchEmulationEnabled", enabled=False)
 while "rewrite history" not in text("note"):
     next_step()
 run("window.prompt = () => '900'")
@@ -203,7 +259,9 @@ open_page("#lesson-6")
 wait(lambda: "split" in text("lesson-question"), "the lesson has no question")
 wait(lambda: "Partition (before)" in text("text") and is_waiting(), "the lesson does not wait for the prediction")
 check(not is_shown("reveal"), "the answer is offered before the prediction")
-# With the mouse only.
+browser.type("1 q")
+check(run("return document.getElementById('prediction').value") == "1 q", "typing does not go into the prediction")
+# From here on with the mouse only.
 point("begin")
 wait(lambda: "has split in two" in text("note") and is_waiting(), "the lesson does not start")
 while "(the answer)" not in text("text"):
@@ -211,7 +269,10 @@ while "(the answer)" not in text("text"):
     next_step()
 wait(lambda: is_shown("lesson-answer"), "the answer is not shown")
 check("deepest, in blocks" in text("lesson-numbers") and "timeline.fault.for=10s" in text("text"), "the answer has no numbers")
+wait(lambda: browser.shows("You predicted: 1 q"), "the answer does not repeat the prediction")
+check(is_shown("sequel") and run("return document.getElementById('sequel').hash") == "#lesson-7", "the end offers no next lesson")
 picture("lesson")
+check(re.search(r"#lesson-6&step=\d+$", browser.copy_link()), "the link of a lesson has no step")
 point("try-it")
 wait(lambda: run("return location.hash") == "#lesson-6&set=timeline.fault.for=100s", "the setting to try is not in the link")
 wait(lambda: "(before)" in text("text") and is_waiting(), "the lesson does not start again")

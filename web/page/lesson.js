@@ -14,12 +14,12 @@ export class LessonPanel {
   /**
    * @param {() => void} begin Goes on from the first step, which has waited for the prediction.
    * @param {(changes: string[]) => void} tryChanges
+   * @param {(prediction: string) => void} predict
    */
-  constructor(begin, tryChanges) {
+  constructor(begin, tryChanges, predict) {
+    element("prediction").oninput = () => predict(this.prediction);
     element("predict").onsubmit = (event) => {
       event.preventDefault();
-      const prediction = inputField("prediction").value.trim();
-      setText("predicted", prediction && `You predicted: ${prediction}`);
       this.enter("reveal");
       begin();
     };
@@ -32,6 +32,10 @@ export class LessonPanel {
       const settings = inputField("setting").value.replaceAll("--set ", "").trim();
       tryChanges(settings.split(/\s+(?=[\w.]+=)/).filter(Boolean));
     };
+  }
+
+  get prediction() {
+    return inputField("prediction").value.trim();
   }
 
   /**
@@ -52,7 +56,6 @@ export class LessonPanel {
     element("lesson-numbers").replaceChildren(...table(lesson.numbers));
     inputField("prediction").value = "";
     inputField("setting").value = changes.join(" ") || (lesson.setting ?? "");
-    setText("predicted", "");
     element("following").hidden = isLast;
     element("following").setAttribute("href", `#lesson-${lesson.number + 1}`);
     this.enter(changes.length > 0 ? "solution" : "predict");
@@ -72,6 +75,7 @@ export class LessonPanel {
   /** @param {"predict" | "reveal" | "solution"} phase The id of what is shown in it. */
   enter(phase) {
     for (const id of ["predict", "reveal", "solution"]) element(id).hidden = id !== phase;
+    setText("predicted", phase !== "predict" && this.prediction ? `You predicted: ${this.prediction}` : "");
   }
 }
 

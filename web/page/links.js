@@ -9,9 +9,10 @@
  * @property {string} [seed]
  * @property {string} [speed]
  * @property {string} [at]
+ * @property {string} [step] The number of a note of the story. The run goes on to it from `at`.
  */
 
-const LINK_PARTS = /** @type {const} */ (["seed", "speed", "at", "text"]);
+const LINK_PARTS = /** @type {const} */ (["seed", "speed", "at", "step", "text"]);
 
 /**
  * Reads the part of an address after #. What cannot be read is left out, and described in `mistakes`.
@@ -27,8 +28,9 @@ export function parseLink(fragment) {
     const [, key, value] = /^([^=]*)=(.*)$/s.exec(pair) ?? [];
     const part = LINK_PARTS.find((known) => known === key);
     if (key === "set") run.changes.push(value);
+    else if (key === "step" && !/^[1-9]\d{0,5}$/.test(value)) mistakes.push(`"${pair}" in the link is ignored: write it as step=3`);
     else if (part) run[part] = value;
-    else mistakes.push(`"${pair}" in the link is ignored: write seed=, speed=, at=, set= or text=`);
+    else mistakes.push(`"${pair}" in the link is ignored: write seed=, speed=, at=, step=, set= or text=`);
   }
   return { run, mistakes };
 }

@@ -2,19 +2,22 @@
 import { AccountPanel } from "./account.js";
 import { copyText } from "./clipboard.js";
 import { element, setText } from "./elements.js";
+import { Keyboard, focusDashboard, focusField } from "./keyboard.js";
 import { LessonPanel } from "./lesson.js";
 import { formatLink, parseLink } from "./links.js";
+import { loadProgram, showActivity } from "./loading.js";
 import { Player, formatExactMoment, shownSeconds } from "./player.js";
 import { readRecording, recordingHeader } from "./recording_file.js";
 import { Screen } from "./screen.js";
 
 const fields = { seed: element("seed"), speed: element("speed"), at: element("at") };
 const screen = new Screen(element("screen"));
-const lessonPanel = new LessonPanel(() => send({ action: "next-step" }), (changes) => rerun({ ...run, changes, at: "" }));
+const lessonPanel = new LessonPanel(beginLesson, (changes) => rerun({ ...run, changes, at: "" }), (prediction) => send({ prediction }));
 const player = new Player((message) => send(message));
 const accountPanel = new AccountPanel((pay) => send({ pay }));
+const keyboard = new Keyboard((message) => send(message));
 const FIRST = "partition-heal";
-const phone = matchMedia("(max-width: 700px)");
+const phone = matchMedia("(max-width: 700px), (max-height: 500px)");
 
 let program;
 let worker;
@@ -31,6 +34,10 @@ let run = {};
 let running = {};
 // The text in the editor before the user changed it.
 let unedited = "";
+// The canvas has the cells of a stage, which are larger than those of the views.
+let isOnStage = true;
+// The step that the address bar names.
+let addressedStep;
 
 // ---- Runs ----
 
@@ -39,14 +46,16 @@ function start(message, transfer = []) {
   const next = new Worker("worker.js", { type: "module" });
   const asked = run;
   preparing = next;
-  document.body.dataset.state = message.run ? "preparing" : "";
-  if (message.run) showPage("run");
+  if (message.run) {
+    showActivity("Preparing the run…");
+    showPage("run");
+  }
   show("problem", "");
   next.onmessage = ({ data }) => {
     if (next !== preparing && next !== worker) return;
     if (data.started) replaceWorker(next, message, asked);
+    if (data.problem) showActivity("");
     if (data.problem && next === preparing) {
-      document.body.dataset.state = "";
       // A preset with a mistake can be mended in the editor.
       if (!worker && message.run === "simulate") openPanel(true);
       else if (!worker) showPage("welcome");
@@ -54,7 +63,10 @@ function start(message, transfer = []) {
     }
     for (const [name, value] of Object.entries(data)) handlers[name]?.(value, data);
   };
-  next.onerror = (event) => show("problem", `the program cannot run here: ${event.message ?? "its files are missing"}`);
+  next.onerror = (event) => {
+    showActivity("");
+    show("problem", `the program cannot run here: ${event.message ?? "its files are missing"}`);
+  };
   next.postMessage({ module: program, theme: screen.theme, size: screen.size ?? fit(), ...message }, transfer);
 }
 
@@ -65,6 +77,7 @@ function replaceWorker(next, message, asked) {
   document.body.dataset.run = message.run;
   player.reset(simulates && asked.name === running.name);
   [worker, preparing, running] = [next, undefined, asked];
+  addressedStep = undefined;
   element("link").hidden = message.run === "replay" && !asked.origin;
   if (!simulates) {
     element("presets").value = "";
@@ -73,6 +86,7 @@ function replaceWorker(next, message, asked) {
   }
   show("result", "");
   setRecording(false);
+  send({ prediction: lessonPanel.prediction });
   resize();
   // The whole dashboard has no room for the network there.
   if (simulates && phone.matches) send({ action: "topology" });
@@ -102,7 +116,8 @@ function leave(page) {
   for (const each of [worker, preparing]) each?.terminate();
   findSteps(undefined);
   [worker, preparing, run, running] = [undefined, undefined, {}, {}];
-  Object.assign(document.body.dataset, { run: "", state: "" });
+  document.body.dataset.run = "";
+  showActivity("");
   element("presets").value = "";
   for (const id of ["problem", "result", "text"]) show(id, "");
   lessonPanel.show(undefined);
@@ -140,11 +155,17 @@ function simulate(next) {
   fillEditor();
   // A moment, a seed or a text belongs to a single run, which is the one with the change.
   const isWhole = lesson && !run.at && !run.seed && !run.speed && run.text === undefined;
-  start({ run: "simulate", ...settings(run), ...(isWhole && { lesson: { number: lesson.number, tried: run.changes } }) });
+  const step = Number(run.step);
+  start({ run: "simulate", ...settings(run), step, ...(isWhole && { lesson: { number: lesson.number, tried: run.changes } }) });
+}
+
+function beginLesson() {
+  send({ action: "next-step" });
+  focusDashboard();
 }
 
 function rerun(next) {
-  simulate(next);
+  simulate({ ...next, step: "" });
   history.replaceState(null, "", formatLink(run));
 }
 
@@ -156,7 +177,12 @@ function describe() {
 }
 
 // The run on the dashboard up to a moment.
-const runUntil = (seconds, text) => ({ ...running, ...(text && { text, changes: [] }), at: formatExactMoment(seconds) });
+const runUntil = (seconds, text) => ({ ...running, ...(text && { text, changes: [] }), at: formatExactMoment(seconds), step: "" });
+
+// The same up to a step. A moment keeps a lesson to its second run, whose steps are then the ones that count.
+function runUntilStep(step, isLesson) {
+  return { ...running, at: findLesson(running.name) && !isLesson ? "0:00" : "", step: String(step) };
+}
 
 // A run always has the same history, so it starts again and hurries to the moment.
 async function rewind(seconds) {
@@ -176,17 +202,27 @@ const handlers = {
   news: (news) => news && show("news", news),
   status: (status) => {
     player.show(status);
-    // On a phone, the written answer would push the comparison off the screen.
-    if (!preparing) lessonPanel.follow({ ...status.slide, isAnswer: status.slide.isAnswer && !phone.matches });
+    if (!preparing) {
+      lessonPanel.follow({
+        // The slides with a text to hash come before the run that the question is about.
+        isFirst: status.slide.isFirst || status.hashedText !== null,
+        // On a phone, the written answer would push the comparison off the screen.
+        isAnswer: status.slide.isAnswer && !phone.matches,
+      });
+      keyboard.followHashedText(status.hashedText);
+      showActivity(status.isSkipping ? "Skipping ahead…" : "");
+      updateAddress(status);
+    }
+    if (status.isOnStage !== isOnStage && status.seconds > 0) {
+      isOnStage = status.isOnStage;
+      resize();
+    }
     showActions(status.actions);
     if (status.account) accountPanel.show(status.account);
   },
   rewind,
   paid: (mistake) => accountPanel.answer(mistake),
-  started: () => {
-    document.body.dataset.state = "running";
-    if (!document.activeElement.matches("#panel *, #time:focus-visible")) element("screen").focus();
-  },
+  started: () => keyboard.greetRun(!(running.step > 1) && !running.at),
   problem: (problem) => show("problem", problem),
   result: ({ trace_hash, elapsed, failed, graded }) => {
     const verdict = failed ? "An expectation is missed" : "All expectations are met";
@@ -228,12 +264,26 @@ function open() {
 async function link() {
   if (running.port) return `#join=${running.port}`;
   const status = await describe();
-  const { text, isLesson } = status;
+  const { text, isLesson, slide } = status;
+  // A lesson has no single time. A manual fault may have come after the present step.
+  const isAtStep = isLesson || (slide.isWaiting && (!text || slide.isPast));
+  if (slide.step && isAtStep && !running.origin) {
+    return formatLink({ ...runUntilStep(slide.step, isLesson), ...(text && !isLesson && { text, changes: [] }) });
+  }
   const seconds = text ? status.seconds : shownSeconds(status);
   if (isLesson) return formatLink(running);
   if (running.origin) return formatLink({ ...running.origin, at: formatExactMoment(seconds) });
   // The moment must not be before the latest manual fault, whose time a preset rounds to a tenth of a second.
   return formatLink(runUntil(text ? Math.ceil(seconds * 10) / 10 : seconds, text));
+}
+
+// Visitors also copy the address bar, and load the page again.
+function updateAddress({ slide, isLesson, isSkipping, hasManualFaults }) {
+  const isLinkable = document.body.dataset.run === "simulate" && run === running && !hasManualFaults;
+  if (!isLinkable || isSkipping || !slide.isWaiting || !slide.step || slide.step === addressedStep) return;
+  // The address that has led to the first step still does.
+  if (addressedStep || slide.step > 1) history.replaceState(null, "", formatLink(runUntilStep(slide.step, isLesson)));
+  addressedStep = slide.step;
 }
 
 // For a browser that does not allow to copy.
@@ -278,11 +328,7 @@ function fillList() {
     return list;
   };
   const option = ({ name, title }) => [name, `${name}: ${title}`];
-  // Shown while no preset runs.
-  const member = new Option("Choose a preset or a lesson", "");
-  member.hidden = true;
   element("presets").append(
-    member,
     group("Demos", presets.filter(({ isDemo }) => isDemo).map(option)),
     group("Lessons", lessons.map(({ number, title }) => [`lesson-${number}`, `Lesson ${number}: ${title}`])),
     group("Other presets", presets.filter(({ isDemo }) => !isDemo).map(option)),
@@ -295,6 +341,7 @@ function fillEditor() {
   const { text, changes } = settings(run);
   const editor = element("preset");
   editor.value = text;
+  editor.setSelectionRange(0, 0);
   unedited = editor.value;
   for (const [name, field] of Object.entries(fields)) field.value = run[name] ?? "";
   editor.readOnly = changes.length > 0 && !element("panel").hidden;
@@ -304,6 +351,7 @@ function fillEditor() {
     helper.terminate();
     if (asked !== run) return;
     editor.value = data.whole ?? text;
+    editor.setSelectionRange(0, 0);
     unedited = editor.value;
     editor.readOnly = false;
   };
@@ -324,7 +372,10 @@ function openPanel(isOpen) {
 // ---- Controls ----
 
 element("presets").onchange = ({ target }) => rerun({ name: target.value });
-element("change").onclick = () => openPanel(element("panel").hidden);
+element("change").onclick = () => {
+  openPanel(element("panel").hidden);
+  if (!element("panel").hidden) focusField("preset");
+};
 element("panel").onsubmit = (event) => {
   event.preventDefault();
   const text = element("preset").value;
@@ -337,7 +388,10 @@ element("link").onclick = async ({ target }) => {
   target.textContent = running.origin ? "Copied its preset and seed" : "Copied";
   setTimeout(() => { target.textContent = "Copy link"; }, 2000);
 };
-element("close").onclick = () => element("by-hand").close();
+element("close").onclick = () => {
+  element("by-hand").close();
+  focusDashboard();
+};
 element("record").onclick = ({ target }) => {
   const begins = target.getAttribute("aria-pressed") !== "true";
   worker.postMessage({ record: begins });
@@ -352,7 +406,7 @@ addEventListener("drop", (event) => {
   event.preventDefault();
   if (event.dataTransfer.files[0]) replay(event.dataTransfer.files[0]);
 });
-addEventListener("hashchange", () => presets.length > 0 && open());
+addEventListener("hashchange", () => (presets.length > 0 ? open() : showLoadingPage()));
 
 async function replay(file) {
   try {
@@ -412,32 +466,17 @@ element("more").onclick = ({ target }) => {
 element("command").onclick = () => send({ command: prompt("Command, such as: kill n3 10s, or: pay alice 5") });
 
 const canvas = element("screen");
-canvas.onkeydown = (event) => {
-  // Windows reports AltGr as Ctrl and Alt, and macOS as Alt. A shortcut has a plain letter or digit.
-  const isAltGr = event.altKey && /^[^a-z0-9 ]$/iu.test(event.key);
-  if (((event.ctrlKey || event.altKey) && !isAltGr) || event.metaKey || event.isComposing) return;
-  if (/^F\d/.test(event.key) && event.key !== "F6") return;
-  event.preventDefault();
-  if (event.key === "F6") return element("presets").focus();
-  send({ key: event.key === "Tab" && event.shiftKey ? "BackTab" : event.key });
-};
-// The keys go on working after a click. Who presses a button with the keyboard keeps the focus there.
-addEventListener("click", ({ detail, target }) => {
-  const isTyping = target.closest("input:not([type=range]), textarea, select, label") || element("by-hand").open;
-  if (detail > 0 && worker && !isTyping && getSelection().type !== "Range") canvas.focus({ preventScroll: true });
-});
 canvas.onclick = (event) => send({ click: screen.cellAt(event) });
 canvas.addEventListener("wheel", (event) => {
+  // A window that is too small for the dashboard scrolls.
+  if (canvas.parentElement.scrollHeight > canvas.parentElement.clientHeight) return;
   event.preventDefault();
   send({ wheel: [...screen.cellAt(event), event.deltaY < 0] });
 }, { passive: false });
-addEventListener("paste", (event) => {
-  if (document.activeElement === canvas) send({ paste: event.clipboardData.getData("text") });
-});
 
 function fit() {
   const { clientWidth, clientHeight } = canvas.parentElement;
-  return screen.fit(clientWidth, clientHeight);
+  return screen.fit(clientWidth, clientHeight, isOnStage);
 }
 
 function resize() {
@@ -453,12 +492,15 @@ function show(id, text) {
 // ---- Start ----
 
 // The first screen does not wait for the program.
-showPage(location.hash.length > 1 ? "run" : "welcome");
-document.body.dataset.state = "preparing";
+function showLoadingPage() {
+  showPage(location.hash.length > 1 ? "" : "welcome");
+}
+
+showLoadingPage();
 try {
-  program = await WebAssembly.compileStreaming(fetch("rumormill_bg.wasm"));
+  program = await loadProgram();
   start({ catalog: true });
 } catch (error) {
-  document.body.dataset.state = "";
+  showActivity("");
   show("problem", `the program cannot be loaded: ${error.message}`);
 }

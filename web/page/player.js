@@ -1,5 +1,6 @@
 // The story's note and its steps, play and pause, the speed and the time
 import { element, inputField, setText } from "./elements.js";
+import { clearNote, showNote } from "./note.js";
 
 /**
  * What the engine reports about a run; see web/src/status.rs.
@@ -20,7 +21,14 @@ import { element, inputField, setText } from "./elements.js";
  * @typedef {object} Slide
  * @property {string} note
  * @property {number | null} seconds
+ * @property {number | null} step
+ * @property {boolean} isPast
  * @property {boolean} isWaiting
+ * @property {boolean} isApproaching
+ * @property {boolean} isHurrying
+ * @property {boolean} hasEnded
+ * @property {{name: string, label: string} | null} sequel
+ * @property {string[]} mentions
  * @property {boolean} isFirst
  * @property {boolean} isAnswer
  * @property {boolean} isOffScript
@@ -50,6 +58,16 @@ export function formatExactMoment(seconds) {
  */
 export function shownSeconds({ seconds, slide }) {
   return slide.isWaiting ? (slide.seconds ?? seconds) : seconds;
+}
+
+/**
+ * The word on the button that goes on.
+ * @param {Slide} slide
+ */
+function effectOfNext({ isWaiting, isApproaching, isAnswer, isOffScript, hasEnded }) {
+  // No step follows the last one, but the run goes on.
+  if (hasEnded) return isWaiting && !isAnswer ? "Resume" : "Next";
+  return isApproaching && !isOffScript ? "Skip" : "Next";
 }
 
 /** How near to a step the slider has to be released to go exactly there, as a share of its length. */
@@ -101,7 +119,7 @@ export class Player {
     this.isHeld = false;
     if (!isSameStory) element("story").hidden = true;
     element("story").dataset.waiting = "false";
-    setText("note", "");
+    clearNote();
   }
 
   /** @param {Status} status */
@@ -112,7 +130,8 @@ export class Player {
     setText("pace", speed === null ? "max" : `${speed}x`);
     document.body.dataset.lesson = String(isLesson);
     if (hasStage || slide.note) element("story").hidden = false;
-    this.showSlide({ ...slide, isWaiting: slide.isWaiting && !isSkipping });
+    // The notes that a link leads past would only flash by.
+    this.showSlide(isSkipping ? { ...slide, note: "", seconds: null, isWaiting: false, sequel: null } : slide);
     if (this.isHeld) return;
     const slider = inputField("time");
     // A story is often much shorter than its preset, and its steps would be crowded.
@@ -126,13 +145,16 @@ export class Player {
   }
 
   /** @param {Slide} slide */
-  showSlide({ note, seconds, isWaiting, isFirst, isAnswer, isOffScript, isAutoplaying }) {
-    setText("note", note);
+  showSlide(slide) {
+    const { seconds, isWaiting, isFirst, isAnswer, isOffScript, isAutoplaying } = slide;
+    showNote(slide);
     Object.assign(element("story").dataset, { waiting: isWaiting, offScript: isOffScript });
     // The picture has moved on since the note.
     if (isWaiting || seconds === null) delete element("note").dataset.asOf;
     else element("note").dataset.asOf = formatMoment(seconds);
 
+    setText("continue", effectOfNext(slide));
+    element("continue").classList.toggle("primary", !slide.sequel);
     element("previous").toggleAttribute("disabled", isFirst);
     element("continue").toggleAttribute("disabled", isAnswer);
     element("autoplay").setAttribute("aria-pressed", String(isAutoplaying));

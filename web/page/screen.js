@@ -1,10 +1,7 @@
 // Draws the cells of the dashboard on a canvas.
+import { layOut } from "./grid.js";
 
 const FAMILY = 'ui-monospace, Menlo, Consolas, "DejaVu Sans Mono", monospace';
-const COLUMNS = 80;
-// With fewer, the dashboard leaves out its tabs and the results of commands.
-const FEWEST_COLUMNS = 60;
-const [SMALLEST, READABLE, LARGEST] = [9, 12, 15];
 
 // The sixteen colors of a terminal, after the color of the text.
 const PALETTES = {
@@ -25,18 +22,10 @@ export class Screen {
   }
 
   // Fits the canvas into its place. Returns its columns and rows, and a number for cells of this size.
-  fit(width, height) {
+  fit(width, height, isOnStage) {
     const scale = devicePixelRatio || 1;
-    const smallest = Math.max(SMALLEST, Math.min(READABLE, width / FEWEST_COLUMNS / 0.602));
-    this.font = Math.max(smallest, Math.min(LARGEST, width / COLUMNS / 0.602)) * scale;
-    this.context.font = `${this.font}px ${FAMILY}`;
-    const glyph = this.context.measureText("█");
-    // Whole pixels, so that lines meet.
-    const widest = (Math.max(width, 320) * scale) / FEWEST_COLUMNS;
-    this.cell = [Math.max(1, Math.floor(Math.min(glyph.width, widest))), Math.ceil(this.font * 1.2)];
-    this.baseline = Math.round(this.font * 0.94);
-    this.columns = Math.max(1, Math.floor((width * scale) / this.cell[0]));
-    this.rows = Math.max(1, Math.floor((height * scale) / this.cell[1]));
+    Object.assign(this, layOut(width * scale, height * scale, scale, isOnStage));
+    this.baseline = Math.round(this.cell[1] * 0.78);
     this.canvas.width = this.columns * this.cell[0];
     this.canvas.height = this.rows * this.cell[1];
     this.canvas.style.width = `${this.canvas.width / scale}px`;
@@ -105,9 +94,21 @@ export class Screen {
     else if (code >= 0x2589 && code <= 0x258f) fill(0, 0, 1 - (code - 0x2588) / 8, 1);
     else if (code === 0x2580) fill(0, 0, 1, 0.5);
     else if (QUADRANTS[text]) for (const [left, top] of QUADRANTS[text]) fill(left / 2, top / 2, (left + 1) / 2, (top + 1) / 2);
+    else if (code >= 0x2800 && code <= 0x28ff) this.drawDots(code - 0x2800, x, y);
     else if (CORNERS[text]) this.drawCorner(CORNERS[text], x, y);
     else return this.drawLines(LINES[text], x, y);
     return true;
+  }
+
+  // Links and curves are made of braille. A font's dots are faint, and unevenly spaced between cells.
+  drawDots(bits, x, y) {
+    const [width, height] = this.cell;
+    const side = Math.max(1, Math.round(width * 0.3));
+    for (const [bit, [column, row]] of BRAILLE.entries()) {
+      const left = Math.round(((column + 0.5) * width) / 2 - side / 2);
+      const top = Math.round(((row + 0.5) * height) / 4 - side / 2);
+      if (bits & (1 << bit)) this.context.fillRect(x + left, y + top, side, side);
+    }
   }
 
   // A line from the middle of the left or right side, around the center, to the middle of the top or the bottom.
@@ -163,6 +164,8 @@ const QUADRANTS = {
   "▘": [NW], "▝": [NE], "▖": [SW], "▗": [SE], "▐": [NE, SE], "▚": [NW, SE], "▞": [NE, SW],
   "▛": [NW, NE, SW], "▜": [NW, NE, SE], "▙": [NW, SW, SE], "▟": [NE, SW, SE],
 };
+// The column and the row of the dot for each bit.
+const BRAILLE = [[0, 0], [0, 1], [0, 2], [1, 0], [1, 1], [1, 2], [0, 3], [1, 3]];
 const CORNERS = { "╭": [1, 1], "╮": [0, 1], "╰": [1, 0], "╯": [0, 0] };
 
 // A color of the palette with 256 entries: sixteen named ones, a cube, and grays.

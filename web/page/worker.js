@@ -3,6 +3,8 @@ import start, { Playground, lessons, presets } from "./rumormill.js";
 
 // Thirty frames a second.
 const FRAME_MS = 1000 / 30;
+// While a run hurries to a moment, its pictures would only delay it.
+const SKIPPING_FRAME_MS = 200;
 const TEXT_MS = 2000;
 
 let playground;
@@ -13,6 +15,7 @@ let version;
 let told = 0;
 let result = "";
 let status = "";
+let isSkipping = false;
 const channel = new MessageChannel();
 channel.port1.onmessage = turn;
 
@@ -30,7 +33,7 @@ function draw() {
   const now = performance.now();
   if (now < due) return;
   // A late frame does not delay the following ones.
-  due = Math.max(due + FRAME_MS, now);
+  due = isSkipping ? now + SKIPPING_FRAME_MS : Math.max(due + FRAME_MS, now);
   const cells = playground.draw();
   if (cells.length > 0) {
     postMessage({ cells, symbols: playground.symbols(), version }, [cells.buffer]);
@@ -45,7 +48,9 @@ function draw() {
   const present = playground.status();
   if (present !== status) {
     status = present;
-    postMessage({ status: JSON.parse(present) });
+    const parsed = JSON.parse(present);
+    isSkipping = parsed.isSkipping;
+    postMessage({ status: parsed });
   }
   const latest = playground.result();
   if (latest !== result) {
@@ -157,6 +162,7 @@ onmessage = async ({ data }) => {
     playground = attempt(() => handlers[data.run](data));
     if (!playground) return;
     resize(data.size);
+    if (data.step) playground.go_to_step(data.step);
     postMessage({ started: true });
     if (data.address) connect(data.address);
     return turn();
@@ -169,6 +175,8 @@ onmessage = async ({ data }) => {
   if (data.action) playground.trigger(data.action);
   if (data.wheel) playground.wheel(...data.wheel);
   if (data.paste) playground.paste(data.paste);
+  if (data.prediction !== undefined) playground.predict(data.prediction);
+  if (data.hashedText !== undefined) playground.set_hashed_text(data.hashedText);
   if (data.togglePause) playground.toggle_pause();
   if (data.seek !== undefined && !playground.seek(data.seek)) postMessage({ rewind: data.seek });
   if (data.pay) postMessage({ paid: pay(data.pay) });

@@ -166,6 +166,7 @@ impl Playground {
         let mut has_arrived = false;
         let wait = match &mut self.source {
             Source::Run(run) => {
+                run.approach_wanted_slide(&self.snapshot);
                 let simulation = &mut run.simulation;
                 let was_skipping = simulation.is_skipping();
                 let wait = simulation.turn();
@@ -302,11 +303,34 @@ impl Playground {
         // The clock of a run has whole microseconds.
         let moment = Duration::from_micros((seconds * 1e6).round() as u64);
         match &mut self.source {
-            Source::Run(run) if moment >= self.snapshot.clock.elapsed => run.simulation.skip_to(moment),
+            Source::Run(run) if moment >= self.snapshot.clock.elapsed => {
+                run.wanted_slide = None;
+                run.simulation.skip_to(moment);
+            }
             Source::Replay(_) => _ = self.execute(UserCommand::Seek(moment)),
             Source::Run(_) | Source::Member(_) => return false,
         }
         true
+    }
+
+    /// Hurries to a later `step` of [`Playground::status`] in a simulation, or to the last one if its story is shorter.
+    pub fn go_to_step(&mut self, step: u32) {
+        if let Source::Run(run) = &mut self.source {
+            run.wanted_slide = Some(step);
+        }
+    }
+
+    /// What the student expects of a lesson. Its answer repeats it.
+    pub fn predict(&mut self, text: &str) {
+        if let Source::Run(run) = &mut self.source {
+            run.simulation.set_prediction(text);
+        }
+    }
+
+    /// Replaces the `hashedText` of [`Playground::status`].
+    pub fn set_hashed_text(&mut self, text: &str) {
+        self.app.set_hashed_text(text);
+        self.needs_drawing = true;
     }
 
     /// Pays from the account of a member, with the lowest fee. `account` is that of a receiver in [`Playground::status`].

@@ -3,6 +3,7 @@
 use rumormill_scenario::preset::EngineKind;
 use rumormill_scenario::preset::lessons::{self, Lesson};
 use rumormill_scenario::run::{LiveSimulation, SaveRun};
+use rumormill_scenario::state::model::{Snapshot, UserCommand};
 use rumormill_scenario::values::{format, parse_moment};
 use rumormill_scenario::{Preset, Speed, preset_change, preset_with_faults};
 use serde_json::json;
@@ -45,6 +46,8 @@ pub(crate) struct Run {
     pub simulation: LiveSimulation,
     /// The preset that the user has saved, until the page offers it as a file.
     saved: Rc<Cell<Option<String>>>,
+    /// The slide that a link names, while the run is on its way there.
+    pub wanted_slide: Option<u32>,
 }
 
 impl Run {
@@ -75,7 +78,38 @@ impl Run {
             slot.set(Some(text));
             format!("saved as a file{remark}")
         }));
-        Self { simulation, saved }
+        Self { simulation, saved, wanted_slide: None }
+    }
+
+    /// Presses "next" as a presenter would, so that it also crosses the runs of a lesson, and the slides on the way can be returned to.
+    pub(crate) fn approach_wanted_slide(&mut self, latest: &Snapshot) {
+        let Some(wanted) = self.wanted_slide else { return };
+        if self.simulation.is_skipping() {
+            return;
+        }
+
+        if latest.slide < wanted && self.has_steps_left(latest) {
+            self.simulation.command(UserCommand::Slide(latest.slide + 1));
+        } else {
+            self.wanted_slide = None;
+        }
+    }
+
+    fn has_steps_left(&self, latest: &Snapshot) -> bool {
+        let Some(stage) = &latest.stage else {
+            // The first snapshots of a run do not have its stage yet.
+            let preset = self.simulation.preset();
+            return !preset.stage.is_empty() || preset.scenes().any(|scene| !scene.stage.is_empty());
+        };
+
+        let (step, steps) = stage.steps;
+        // A lesson goes on after a run that has left its script.
+        step < steps && (self.simulation.is_lesson() || !stage.is_over())
+    }
+
+    /// Whether it hurries to a moment or to a slide.
+    pub(crate) fn is_skipping(&self) -> bool {
+        self.simulation.is_skipping() || self.wanted_slide.is_some()
     }
 
     pub(crate) fn has_manual_faults(&self) -> bool {

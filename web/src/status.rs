@@ -3,6 +3,7 @@
 use crate::run::Run;
 use rumormill_node::chain::NodeId;
 use rumormill_scenario::limits::DEFAULT_FEE;
+use rumormill_scenario::preset::Sequel;
 use rumormill_scenario::state::model::{Clock, ClockMode, Payment, Snapshot, UserCommand};
 use rumormill_scenario::values::{format, parse_coins};
 use rumormill_ui::App;
@@ -25,15 +26,17 @@ pub(crate) fn to_json(snapshot: &Snapshot, app: &App, run: Option<&Run>, is_memb
         // Of a recording, or of a preset; a simulation goes on after it.
         "length": length.map(|length| length.as_secs_f64()),
         "isPaused": mode != ClockMode::Live,
-        "isSkipping": run.is_some_and(|run| run.simulation.is_skipping()),
+        "isSkipping": run.is_some_and(Run::is_skipping),
         // A multiple of real time; null is as fast as possible.
         "speed": (speed_percent != Clock::FULL_SPEED).then(|| f64::from(speed_percent) / 100.0),
-        "slide": slide(app),
+        "slide": slide(app, snapshot),
         // It has two runs, and so no single time.
         "isLesson": run.is_some_and(|run| run.simulation.is_lesson()),
         // The times of the notes: so far, or of a recording all.
         "steps": steps.iter().map(Duration::as_secs_f64).collect::<Value>(),
         "hasStage": snapshot.stage.is_some(),
+        "isOnStage": app.is_on_stage(),
+        "hashedText": app.hashed_text(),
         "isOver": snapshot.stage.as_ref().is_some_and(|stage| stage.is_over()),
         "storySetsSpeed": snapshot.story.iter().any(|moment| moment.scene.speed.is_some()),
         // The page shows only their buttons.
@@ -45,17 +48,46 @@ pub(crate) fn to_json(snapshot: &Snapshot, app: &App, run: Option<&Run>, is_memb
 }
 
 /// The note that is on the screen, which may be an earlier one.
-fn slide(app: &App) -> Value {
+fn slide(app: &App, latest: &Snapshot) -> Value {
     let shown = app.shown();
+    let stage = shown.stage.as_deref();
+    let ending = stage.filter(|stage| stage.end.is_some());
+    let mentions = stage.map_or(&[][..], |stage| &stage.mentions);
     json!({
         "note": shown.note().map_or("", |(_, note)| note),
         "seconds": shown.note().map(|(at, _)| at.as_secs_f64()),
+        "step": step(shown),
+        "isPast": shown.slide < latest.slide,
         "isWaiting": app.waits_on_slide(),
+        "isApproaching": app.approaches_slide(),
+        "isHurrying": app.skips_to_slide(),
+        "hasEnded": ending.is_some(),
+        "sequel": ending.and_then(|stage| stage.sequel.as_ref()).map(sequel),
+        // The words of the note that stand out in the picture.
+        "mentions": mentions.iter().map(|mention| mention.text.as_str()).collect::<Value>(),
         "isFirst": shown.slide <= u32::from(app.waits_on_slide()),
         "isAnswer": app.is_at_answer(),
-        "isOffScript": shown.stage.as_ref().is_some_and(|stage| stage.is_off_script),
+        "isOffScript": stage.is_some_and(|stage| stage.is_off_script),
         "isAutoplaying": app.is_autoplaying(),
     })
+}
+
+/// The name that a link has for it, and the text of that link.
+fn sequel(sequel: &Sequel) -> Value {
+    match sequel {
+        Sequel::Demo(name) => json!({ "name": name, "label": format!("Next demo: {name}") }),
+        Sequel::Lesson(number) => {
+            let title = sequel.summary().unwrap_or_default();
+            json!({ "name": format!("lesson-{number}"), "label": format!("Next lesson: {title}") })
+        }
+    }
+}
+
+/// The number by which a link names a slide. The notes that follow the end of a story have none.
+fn step(shown: &Snapshot) -> Option<u32> {
+    let stage = shown.stage.as_ref()?;
+    let (at, _) = shown.note()?;
+    stage.end.is_none_or(|end| at <= end).then_some(shown.slide)
 }
 
 /// The balance of a member, its latest payments in both directions, and the other members.

@@ -4,6 +4,7 @@ use crate::preset::lessons::LessonRuns;
 use crate::preset::variable::{UNKNOWN, fill};
 use crate::preset::{Comparison, Mention, Moment, Preset, Scene, Stage, StageFigure, StagePanel, Subject};
 use crate::state::model::{Abilities, ClockMode, Snapshot, UserCommand};
+use rumormill_node::util::sanitize;
 use std::sync::Arc;
 
 const OWN_SETTING: &str = "Here are the two runs side by side. Remember that a single run varies by chance.";
@@ -39,6 +40,10 @@ impl LessonProgress {
             1 => Part::After,
             _ => Part::Answer,
         }
+    }
+
+    pub(super) fn set_prediction(&mut self, text: &str) {
+        self.runs.prediction = sanitize(text.trim());
     }
 
     /// Converts the number of a slide to the one that it has in the current run.

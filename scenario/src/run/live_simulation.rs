@@ -185,6 +185,13 @@ impl LiveSimulation {
         self.lesson.is_some()
     }
 
+    /// What the student expects of a lesson. Its answer repeats it.
+    pub fn set_prediction(&mut self, text: &str) {
+        if let Some(lesson) = &mut self.lesson {
+            lesson.set_prediction(text);
+        }
+    }
+
     /// The preset of the current run.
     pub const fn preset(&self) -> &Preset {
         &self.preset

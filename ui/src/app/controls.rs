@@ -5,6 +5,7 @@ use super::handlers::tampering;
 use crate::input::command_line;
 use crate::input::outcome::Outcome;
 use crate::keys::{Action, InputMode};
+use crate::panels::stage::head::Approach;
 use rumormill_scenario::state::model::UserCommand;
 
 impl App {
@@ -43,6 +44,21 @@ impl App {
         self.apply(outcome);
     }
 
+    /// Whether the presenter has gone on from a note, and the next one is not there yet.
+    pub fn approaches_slide(&self) -> bool {
+        self.playback.approach(&self.ui.snapshot).is_some()
+    }
+
+    /// Whether they have also asked to skip the time until then.
+    pub fn skips_to_slide(&self) -> bool {
+        self.playback.approach(&self.ui.snapshot) == Some(Approach::Skipping)
+    }
+
+    /// Whether the stage is shown in place of the views, on a screen that has room for it.
+    pub fn is_on_stage(&self) -> bool {
+        self.ui.stage().is_some()
+    }
+
     fn uncover_page(&mut self) {
         self.typing.close(&mut self.ui);
         self.popup = None;
@@ -52,7 +68,7 @@ impl App {
     fn applicable(&self) -> impl Iterator<Item = Action> {
         let snapshot = &*self.ui.snapshot;
         let mode = self.pages.mode(&self.ui);
-        let is_on_stage = self.ui.stage().is_some();
+        let is_on_stage = self.is_on_stage();
 
         // The buttons of a story are beside its note, whatever the dashboard shows.
         let has_story = mode != InputMode::Stage && (snapshot.stage.is_some() || snapshot.slide > 0);
