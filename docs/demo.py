@@ -331,11 +331,7 @@ def record_demo(painter):
             terminal.run(start + (frame + 1) / FRAMES_PER_SECOND - time.monotonic())
             frames.append(painter.draw(terminal.screen))
 
-    # The first frame has the split network, and both branches.
-    for note in ("This network has", "What will happen", "has split in two"):
-        terminal.wait_for(note)
-        terminal.press(" ")
-    terminal.wait_for("The chain has forked")
+    terminal.wait_for("step 1 of")
     while "the end" not in terminal.screen.display[0]:
         film(0.4)
         if "paused" in terminal.screen.display[0] and "the end" not in terminal.screen.display[0]:
