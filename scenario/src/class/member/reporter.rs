@@ -22,6 +22,7 @@ const KNOWN_NAMES: usize = 10 * MAX_MEMBERS;
 const LONGEST_NAME: usize = 24;
 
 /// What a member has to do for the dashboard.
+#[expect(clippy::large_enum_variant, reason = "a box would change a released type")]
 pub enum Instruction {
     /// Show something.
     Show(RunEvent),
