@@ -3,12 +3,12 @@
 use super::arguments::{Arguments, Kind, find_node, find_peer, is_numeric, parse_duration, parse_percent, parse_rate, starts_id};
 use super::edit_keys;
 use super::fault_keys::{self, LINK_FAULT, NODE_FAULT};
-use super::line::InputLine;
 use super::outcome::Outcome;
 use super::payment::{self, find_by_port, find_receiver, parse_coins};
 use crate::canvas::layout;
 use crate::canvas::line_writer::width;
 use crate::keys::{Action, Requires};
+use crate::state::input_line::InputLine;
 use crate::state::{RenderContext, UiState};
 use crate::view_id::ViewId;
 use ratatui::layout::Rect;

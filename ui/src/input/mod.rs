@@ -7,7 +7,6 @@ pub(crate) mod arguments;
 pub(crate) mod command_line;
 pub(crate) mod edit_keys;
 pub(crate) mod fault_keys;
-pub(crate) mod line;
 pub(crate) mod outcome;
 pub(crate) mod payment;
 pub(crate) mod popup;

@@ -1,7 +1,7 @@
 //! Pop-ups that ask for details of a command: an amount, a duration or an address.
 
-use super::line::{InputLine, MAX_TEXT};
 use crate::keys::Action;
+use crate::state::input_line::{InputLine, MAX_TEXT};
 use crate::widgets::table::Table;
 use rumormill_scenario::limits::{MAX_LATENCY, MAX_RACE_BLOCKS};
 use rumormill_scenario::preset::{Fault, TimedFault};

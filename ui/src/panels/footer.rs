@@ -3,9 +3,9 @@
 use super::{faults, problems};
 use crate::canvas::layout::{self, Size};
 use crate::canvas::line_writer::width;
-use crate::input::line::InputLine;
 use crate::input::popup::PopUp;
 use crate::keys::{Action, InputMode, KeyBinding, main_actions};
+use crate::state::input_line::InputLine;
 use crate::state::{Hit, RenderContext, UiState};
 use crate::view_id::ViewId;
 use ratatui::layout::Rect;

@@ -4,6 +4,7 @@ pub(crate) mod chain_copy;
 mod condition;
 mod density;
 pub(crate) mod hashed_text;
+pub(crate) mod input_line;
 pub(crate) mod listening;
 mod networks;
 pub(crate) mod peer_rows;

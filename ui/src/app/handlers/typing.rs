@@ -4,10 +4,10 @@
 
 use super::pages::Pages;
 use crate::input::command_line::{self, CommandLine};
-use crate::input::line::{InputLine, MAX_TEXT};
 use crate::input::outcome::Outcome;
 use crate::keys::{Action, InputMode};
 use crate::panels::footer;
+use crate::state::input_line::{InputLine, MAX_TEXT};
 use crate::state::{RenderContext, UiState};
 use ratatui::layout::Rect;
 use rumormill_scenario::values::parse_coins;

@@ -1,7 +1,7 @@
 //! With many peers, trouble stays in sight and leads to its cause.
 
 use super::*;
-use crate::input::line::MAX_TEXT;
+use crate::state::input_line::MAX_TEXT;
 use rumormill_scenario::state::RunEvent;
 use rumormill_scenario::state::model::{Direction, LogLevel, RunKind};
 use rumormill_scenario::testing::run::{Run, id};
