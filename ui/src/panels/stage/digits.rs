@@ -92,9 +92,7 @@ pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, text: &str, size: Di
         draw_glyph(ctx.buf, layout::bottom(cell, own.rows()).1, glyph(character), own, style);
     }
 
-    // The lowest row of pixels is below the baseline.
-    let baseline = (PIXELS - 2) * size.pixel().1 / 2;
-    ctx.line(layout::row(rest, baseline.into())).skip(1).put(unit, style.bold());
+    ctx.line(layout::bottom(rest, 1).1).skip(1).put(unit, style.bold());
 
     let columns = u16::try_from(size.columns(text)).unwrap_or(u16::MAX);
     ctx.transcript.push((layout::left(area, columns).0, text.to_owned()));
@@ -108,13 +106,16 @@ pub(super) fn draw_character(ctx: &mut RenderContext<'_>, area: Rect, character:
 
 /// The rows of an ASCII character, each with its leftmost pixel in the lowest bit.
 fn glyph(character: char) -> [u8; 8] {
-    match character {
+    let mut rows = match character {
         '.' => BASIC_LEGACY[character as usize].map(|row| row >> 2),
-        ',' => BASIC_LEGACY[character as usize].map(|row| row >> 1),
+        ',' => return BASIC_LEGACY[character as usize].map(|row| row >> 1),
         // The font's zero has a slash, which makes it look like an eight.
         '0' => BASIC_LEGACY[usize::from(b'O')],
         _ => BASIC_LEGACY[character as usize],
-    }
+    };
+    // The font's empty row is its last. At the top, it keeps a number apart from its label.
+    rows.rotate_right(1);
+    rows
 }
 
 fn draw_glyph(buf: &mut Buffer, area: Rect, glyph: [u8; 8], size: DigitSize, style: Style) {
