@@ -5,6 +5,7 @@ use crate::canvas::layout;
 use crate::canvas::line_writer::width;
 use crate::state::RenderContext;
 use crate::style::glyphs::GlyphSet;
+use ratatui::buffer::Buffer;
 use ratatui::layout::{Alignment, Rect};
 use ratatui::style::Style;
 use ratatui::symbols::Marker;
@@ -22,8 +23,8 @@ const SHARE_STEP: u64 = 50_000;
 const SETTLING: u32 = 8;
 /// Columns of an entry of the legend, beside its label and its value.
 const LEGEND_SPACING: usize = 8;
-/// The dots of a curve that has no color of its own.
-const DOTS: u32 = 24;
+/// Columns from one dot to the next, in a curve that has no color of its own.
+const DOT_SPACING: u16 = 2;
 
 struct Series<'a> {
     figure: StageFigure,
@@ -81,9 +82,15 @@ impl Bounds {
     }
 
     /// The values at even distances.
-    fn samples(&self, points: Points<'_>) -> Vec<(f64, f64)> {
-        let sample = |at: Duration| points.iter().rfind(|(since, _)| *since <= at).map(|(_, value)| self.point(at, *value));
-        (0..=DOTS).filter_map(|dot| sample(self.end / DOTS * dot)).collect()
+    fn samples(&self, points: Points<'_>, dots: u32) -> Vec<(f64, f64)> {
+        let mut samples = Vec::new();
+        for dot in 0..=dots {
+            let at = self.end / dots * dot;
+            if let Some((_, value)) = points.iter().rfind(|(since, _)| *since <= at) {
+                samples.push(self.point(at, *value));
+            }
+        }
+        samples
     }
 }
 
@@ -95,7 +102,7 @@ pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, stage: &Stage, figur
     };
 
     let plot = draw_legend(ctx, inside, stage, &all).intersection(ctx.buf.area);
-    draw_chart(ctx, plot, &all, &bounds, figure);
+    draw_chart(ctx, plot, &all, &bounds);
 }
 
 /// The figure first.
@@ -142,30 +149,39 @@ fn draw_legend_entry(ctx: &mut RenderContext<'_>, area: Rect, series: &Series<'_
     }
 }
 
-fn draw_chart(ctx: &mut RenderContext<'_>, area: Rect, all: &[Series<'_>], bounds: &Bounds, figure: StageFigure) {
+fn chart<'a>(ctx: &RenderContext<'_>, series: &Series<'_>, data: &'a [(f64, f64)], bounds: &Bounds) -> Chart<'a> {
     let theme = ctx.theme;
-    let set = ctx.glyphs.set;
-    let data: Vec<_> = all
-        .iter()
-        .map(|series| if series.is_dotted { bounds.samples(series.points) } else { bounds.staircase(series.points) })
-        .collect();
-    // The figure is drawn last, on top of the other one.
-    let datasets = all.iter().zip(&data).rev().map(|(series, data)| {
-        let (kind, ascii) = if series.is_dotted { (GraphType::Scatter, '.') } else { (GraphType::Line, '*') };
-        Dataset::default()
-            .data(data)
-            .graph_type(kind)
-            .marker(set.choose(Marker::Braille, Marker::Custom(ascii)))
-            .style(series.style)
-    });
+    let (kind, ascii) = if series.is_dotted { (GraphType::Scatter, '.') } else { (GraphType::Line, '*') };
+    let marker = ctx.glyphs.set.choose(Marker::Braille, Marker::Custom(ascii));
+    let dataset = Dataset::default().data(data).graph_type(kind).marker(marker).style(series.style);
 
-    let axis = |bounds, labels: [String; 2]| {
-        Axis::default().bounds(bounds).labels(labels.map(|label| Line::styled(label, theme.label))).style(theme.border)
-    };
-    let time = axis([0.0, bounds.end.as_secs_f64()], [Duration::ZERO, bounds.end].map(format::minutes));
-    let ends = [bounds.lowest, bounds.highest];
-    let values = axis(ends.map(|end| end as f64), ends.map(|end| figure.format(end))).labels_alignment(Alignment::Right);
-    Chart::new(datasets.collect()).x_axis(time).y_axis(values).render(area, ctx.buf);
+    let axis = Axis::default().style(theme.border);
+    let times = [Duration::ZERO, bounds.end].map(|time| Line::styled(format::minutes(time), theme.label));
+    let values = [bounds.lowest, bounds.highest].map(|value| Line::styled(series.figure.format(value), theme.label));
+    let x_axis = axis.clone().bounds([0.0, bounds.end.as_secs_f64()]).labels(times);
+    let y_axis = axis.bounds([bounds.lowest as f64, bounds.highest as f64]).labels(values).labels_alignment(Alignment::Right);
+    Chart::new(vec![dataset]).x_axis(x_axis).y_axis(y_axis)
+}
+
+/// Adds a layer to a picture. Where both have a curve, they take turns, so that neither hides the other.
+fn interleave(picture: &mut Buffer, layer: &Buffer) {
+    for position in layer.area.positions() {
+        let is_free = picture[position].symbol() == " ";
+        if layer[position].symbol() != " " && (is_free || position.x.is_multiple_of(2)) {
+            picture[position] = layer[position].clone();
+        }
+    }
+}
+
+fn draw_chart(ctx: &mut RenderContext<'_>, area: Rect, all: &[Series<'_>], bounds: &Bounds) {
+    let set = ctx.glyphs.set;
+    for series in all {
+        let dots = u32::from(area.width / DOT_SPACING).max(1);
+        let data = if series.is_dotted { bounds.samples(series.points, dots) } else { bounds.staircase(series.points) };
+        let mut layer = Buffer::empty(area);
+        chart(ctx, series, &data, bounds).render(area, &mut layer);
+        interleave(ctx.buf, &layer);
+    }
 
     if set == GlyphSet::Ascii {
         // A chart has no setting for the lines of its axes.
@@ -201,5 +217,12 @@ mod tests {
         let bounds = Bounds::new([&points[..]].into_iter(), true, Duration::from_secs(80)).unwrap();
         assert_eq!((bounds.lowest, bounds.highest), (250_000, 450_000));
         assert_eq!(bounds.staircase(&points)[0], (1.0, 450_000.0));
+    }
+
+    #[test]
+    fn curves_that_coincide_take_turns() {
+        let mut picture = Buffer::with_lines(["aaaa  "]);
+        interleave(&mut picture, &Buffer::with_lines([" bbbbb"]));
+        assert_eq!(picture, Buffer::with_lines(["aababb"]));
     }
 }
