@@ -11,7 +11,7 @@ use ratatui::layout::Rect;
 use ratatui::style::Style;
 use rumormill_scenario::preset::BlockPart::{self, Hash, MerkleRoot, Nonce, Parent, Target};
 use rumormill_scenario::preset::{PanelKind, Stage, Subject};
-use rumormill_scenario::state::model::{BlockPlace, ChainBlock, Mining};
+use rumormill_scenario::state::model::{BlockPlace, ChainBlock};
 use rumormill_scenario::values::format;
 
 /// Columns of a label with the mark before it.
@@ -147,46 +147,77 @@ fn odds(difficulty: u64) -> String {
     format!("1 hash in {} is lower", format::exact(difficulty))
 }
 
+impl Row {
+    fn of_part(ctx: &RenderContext<'_>, part: BlockPart, label: &str, value: String, remark: String) -> Self {
+        Self { part: Some(part), label: label.to_owned(), value, remark, style: ctx.theme.text }
+    }
+
+    fn other(label: &str, value: String, remark: String, style: Style) -> Self {
+        Self { part: None, label: label.to_owned(), value, remark, style }
+    }
+}
+
 /// Who searches for the first block, and the target.
 fn search(ctx: &RenderContext<'_>) -> Vec<Vec<Row>> {
-    let miners = || ctx.snapshot.nodes.iter().filter_map(|node| Some((&node.name, node.mining?))).take(MINERS);
-    let tries = miners().map(|(name, mining)| {
-        let value = format!("tries {} nonces a second", format::exact(mining.tries_per_second));
-        Row { part: None, label: name.clone(), value, remark: String::new(), style: ctx.name_style(name) }
-    });
-    let target = miners().find_map(|(_, Mining { difficulty, .. })| {
-        let value = ChainBlock { difficulty, ..ChainBlock::default() }.target()?.to_string();
-        Some(Row { part: Some(Target), label: "target".to_owned(), value, remark: odds(difficulty), style: ctx.theme.text })
-    });
-    vec![tries.collect(), target.into_iter().collect()]
+    let mut tries = Vec::new();
+    let mut targets = Vec::new();
+    for (name, mining) in ctx.snapshot.nodes.iter().filter_map(|node| Some((&node.name, node.mining?))).take(MINERS) {
+        let rate = format!("tries {} nonces a second", format::exact(mining.tries_per_second));
+        tries.push(Row::other(name, rate, String::new(), ctx.name_style(name)));
+
+        let block = ChainBlock { difficulty: mining.difficulty, ..ChainBlock::default() };
+        if targets.is_empty()
+            && let Some(target) = block.target()
+        {
+            targets.push(Row::of_part(ctx, Target, "target", target.to_string(), odds(mining.difficulty)));
+        }
+    }
+    vec![tries, targets]
 }
 
 /// What goes into the hash, the hash, and a copy that was refused.
 fn rows(ctx: &RenderContext<'_>, block: &ChainBlock) -> Vec<Vec<Row>> {
-    let theme = ctx.theme;
-    let row =
-        |part, label: &str, value, remark| Row { part: Some(part), label: label.to_owned(), value, remark, style: theme.text };
-    let payments = |count| format::plural(count, "payment", "payments");
-    let (hash, nonce) = (block.hashes.0.to_string(), block.header.and_then(|header| header.nonce));
-    let mut header =
-        vec![row(Parent, "parent", block.hashes.1.to_string(), format!("hash of block {}", block.height.saturating_sub(1)))];
-    let count =
-        block.transfers.as_ref().filter(|_| block.refused.is_some()).map_or(block.transactions.into(), |all| all.len() as u64);
-    header.extend(
-        block.header.map(|it| row(MerkleRoot, "Merkle root", it.tx_root.to_string(), format!("of its {}", payments(count)))),
-    );
-    header.extend(nonce.map(|nonce| row(Nonce, "nonce", format::exact(nonce), "found by trying".to_owned())));
+    let hash = block.hashes.0.to_string();
     let zeros = format::plural(leading_zeros(&hash) as u64, "leading zero", "leading zeros");
-    let mut result = vec![row(Hash, "hash", hash, format!("of the header: {zeros}"))];
-    result.extend(target(block).map(|target| row(Target, "target", target, odds(block.difficulty))));
-    let refused = block.refused.iter().map(|copy| {
-        let row = |label: &str, value, remark| Row { part: None, label: label.to_owned(), value, remark, style: theme.bad };
-        vec![
-            row("changed copy", format!("from {}", copy.sender), format!("with {}", payments(copy.body.transactions as u64))),
-            row("Merkle root", copy.body.tx_root.to_string(), format!("differs: {} refuses it", copy.node)),
-        ]
-    });
-    [header, result].into_iter().chain(refused).collect()
+    let mut result = vec![Row::of_part(ctx, Hash, "hash", hash, format!("of the header: {zeros}"))];
+    if let Some(target) = target(block) {
+        result.push(Row::of_part(ctx, Target, "target", target, odds(block.difficulty)));
+    }
+
+    let mut groups = vec![header_rows(ctx, block), result];
+    if let Some(copy) = &block.refused {
+        let bad = ctx.theme.bad;
+        let content = format!("with {}", payments(copy.body.transactions as u64));
+        groups.push(vec![
+            Row::other("changed copy", format!("from {}", copy.sender), content, bad),
+            Row::other("Merkle root", copy.body.tx_root.to_string(), format!("differs: {} refuses it", copy.node), bad),
+        ]);
+    }
+    groups
+}
+
+fn header_rows(ctx: &RenderContext<'_>, block: &ChainBlock) -> Vec<Row> {
+    let parent = match block.height {
+        // Its hash needn't meet the target.
+        0 | 1 => "block 0, which nobody mined".to_owned(),
+        height => format!("hash of block {}", height - 1),
+    };
+    let mut rows = vec![Row::of_part(ctx, Parent, "parent", block.hashes.1.to_string(), parent)];
+    let Some(header) = block.header else { return rows };
+
+    let count = match &block.transfers {
+        Some(transfers) if block.refused.is_some() => transfers.len() as u64,
+        _ => block.transactions.into(),
+    };
+    rows.push(Row::of_part(ctx, MerkleRoot, "Merkle root", header.tx_root.to_string(), format!("of its {}", payments(count))));
+    if let Some(nonce) = header.nonce {
+        rows.push(Row::of_part(ctx, Nonce, "nonce", format::exact(nonce), "found by trying".to_owned()));
+    }
+    rows
+}
+
+fn payments(count: u64) -> String {
+    format::plural(count, "payment", "payments")
 }
 
 #[cfg(test)]

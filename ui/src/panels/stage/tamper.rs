@@ -185,7 +185,7 @@ fn draw_log(ctx: &mut RenderContext<'_>, table: &Table, copy: &ChainCopy) {
     let theme = ctx.theme;
     let mut rest = match &copy.search {
         Some((position, search)) => draw_search(ctx, table.log, copy.blocks[*position].header.height, search),
-        None => layout::inset(ctx.frame(table.log, "A copy of the chain", "")),
+        None => layout::inset(ctx.frame(table.log, "Your turn", "")),
     };
 
     let advice = advice(ctx, copy);
