@@ -36,7 +36,10 @@ pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, lines: Lines, metric
         routes.push((route, kind));
     }
     links::draw(ctx, drawing, &routes);
-    draw_dividers(ctx, drawing, &dividers, has_cuts);
+    // An audience takes any divider for a wall, even after the partition that has kept the sides apart is over.
+    if has_cuts || ctx.ui.stage().is_none() {
+        draw_dividers(ctx, drawing, &dividers, has_cuts);
+    }
     draw_labels(ctx, drawing, &chosen.drawn, &places, &router);
     draw_blocks(ctx, &router);
     points::draw(ctx, drawing, &places, colors);

@@ -69,6 +69,11 @@ impl Picture {
 
 fn has_whole_groups(ctx: &RenderContext<'_>) -> bool {
     let snapshot = ctx.snapshot;
+    // On a stage, a box fills its slot, which would leave each node alone in a large box of its own name.
+    if ctx.ui.stage().is_some() && snapshot.nodes.iter().all(|node| node.group.as_ref() == Some(&node.name)) {
+        return false;
+    }
+
     let mut seen: Vec<&str> = Vec::new();
     for side in &ctx.ui.summary.sides {
         let groups: Vec<&str> = side.iter().filter_map(|node| snapshot.node(*node)?.group.as_deref()).collect();

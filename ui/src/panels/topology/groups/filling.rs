@@ -23,10 +23,16 @@ fn widest(labels: &[Label]) -> u16 {
     labels.iter().map(|label| label.columns).max().unwrap_or(1)
 }
 
-/// The largest ring, if there is room for one that has all names and shows the links.
+/// The largest ring, if there is room for one that shows the links. They matter more than names, unless the note has one of those.
 pub(super) fn ring(room: Rect, labels: &[Label]) -> Option<Vec<Place>> {
-    let count = labels.len();
-    let label = widest(labels);
+    let with_names = ring_of(room, labels.len(), widest(labels));
+    if with_names.is_some() || labels.iter().any(|label| label.is_named) {
+        return with_names;
+    }
+    ring_of(room, labels.len(), 1)
+}
+
+fn ring_of(room: Rect, count: usize, label: u16) -> Option<Vec<Place>> {
     let columns = room.width.checked_sub(2 * label - 1)?;
     if !(2..=MAX_RING).contains(&count) || room.height < RING_ROWS || columns + 1 < RING_COLUMNS * count as u16 {
         return None;
@@ -129,6 +135,13 @@ mod tests {
     fn named_node_keeps_its_name_when_the_others_lose_theirs() {
         let places = rows(Rect::new(3, 2, 11, 1), &labels(6, 4)).unwrap();
         assert_eq!(places.iter().map(|place| place.label.width).collect::<Vec<_>>(), [1, 1, 1, 1, 5, 1]);
+    }
+
+    #[test]
+    fn narrow_ring_gives_up_names_that_the_note_lacks() {
+        let room = Rect::new(0, 0, 17, 7);
+        assert!(ring(room, &labels(8, 8)).unwrap().iter().all(|place| place.label.width == 1));
+        assert!(ring(room, &labels(8, 0)).is_none());
     }
 
     #[test]

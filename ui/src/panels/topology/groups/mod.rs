@@ -17,14 +17,15 @@ use ratatui::layout::{Position, Rect};
 use ratatui::widgets::{Block, Widget as _};
 use rumormill_node::shared_sort::SharedSort;
 use rumormill_node::small_map::SmallMap;
-use rumormill_scenario::state::model::{Direction, Reachability, Snapshot};
+use rumormill_scenario::preset::{StageFigure, Subject};
+use rumormill_scenario::state::model::{Direction, Hop, Reachability, Relay, Snapshot};
 use rumormill_scenario::values::format;
 
 /// With more lines, each has only its number.
 const MAX_WORDY_LINES: usize = 6;
 
 /// In a lower picture, that many slanting lines merge into a blot.
-const ROOM_FOR_SLANTS: u16 = 11;
+const ROOM_FOR_SLANTS: u16 = 20;
 
 /// The links between two groups, or within one.
 #[derive(Default)]
@@ -97,8 +98,13 @@ pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, boxes: &Boxes, color
         }
     }
 
+    let timed = timed_block(ctx);
     for (position, group) in boxes.groups.iter().enumerate() {
-        draw_box(ctx, group, bundles.get(&(position, position)));
+        draw_box(ctx, group);
+        match timed {
+            Some(block) => draw_arrival(ctx, group, block),
+            None => draw_links_within(ctx, group, bundles.get(&(position, position))),
+        }
     }
     draw_blocks(ctx, boxes, &lines);
     for Line { label: (place, text), .. } in &lines {
@@ -112,6 +118,10 @@ pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, boxes: &Boxes, color
     let has_bare_numbers = lines.iter().any(|line| line.label.1.parse::<usize>().is_ok());
     match colors {
         Some(colors) => colors.draw_legend(ctx, legend),
+        None if timed.is_some() => {
+            let entry = (ctx.glyphs.message, ctx.theme.title, "when the last block had reached a whole box".to_owned());
+            legend::draw_entries(ctx, legend, &[entry]);
+        }
         None if has_bare_numbers => legend::draw(ctx, legend, Lines::Counted, &kinds),
         None if has_arrows => legend::draw(ctx, legend, Lines::Directed, &kinds),
         None => legend::draw(ctx, legend, Lines::All, &kinds),
@@ -141,8 +151,9 @@ fn lines(boxes: &Boxes, bundles: &SmallMap<(usize, usize), Bundle>, is_on_stage:
     // A short line has the fewest places for its label.
     between.shared_sort_by_key(|((one, other), _)| distance(boxes.groups[*one].frame, boxes.groups[*other].frame));
 
-    let is_terse = between.len() > MAX_WORDY_LINES;
-    let allows_slants = !is_on_stage || !is_terse || boxes.area.height >= ROOM_FOR_SLANTS;
+    let are_many = between.len() > MAX_WORDY_LINES;
+    let allows_slants = !is_on_stage || !are_many || boxes.area.height >= ROOM_FOR_SLANTS;
+    let is_terse = are_many && allows_slants;
     let mut taken: Vec<Rect> = boxes.groups.iter().map(|group| group.frame).collect();
     let mut lines = Vec::new();
     let mut left_out = 0;
@@ -153,7 +164,7 @@ fn lines(boxes: &Boxes, bundles: &SmallMap<(usize, usize), Bundle>, is_on_stage:
         });
 
         match line {
-            Some(line) if allows_slants || line.is_upright() => {
+            Some(line) if allows_slants || line.is_upright() || line.kind == Kind::Selected => {
                 taken.push(line.label.0);
                 lines.push(line);
             }
@@ -297,8 +308,7 @@ fn title(ctx: &RenderContext<'_>, group: &Group, columns: usize) -> String {
     }
 }
 
-/// Its lower border says how many links its nodes have among themselves. Outside of a stage, their lines are enough.
-fn draw_box(ctx: &mut RenderContext<'_>, group: &Group, within: Option<&Bundle>) {
+fn draw_box(ctx: &mut RenderContext<'_>, group: &Group) {
     let first = group.members.first().and_then(|member| ctx.snapshot.nodes.get(*member));
     let style = first.map_or(ctx.theme.text, |node| ctx.name_style(&node.name));
     Block::bordered().border_set(ctx.glyphs.border).border_style(style).render(group.frame.intersection(ctx.buf.area), ctx.buf);
@@ -306,7 +316,37 @@ fn draw_box(ctx: &mut RenderContext<'_>, group: &Group, within: Option<&Bundle>)
     let borders = layout::inset(group.frame);
     let title = title(ctx, group, borders.width.into());
     ctx.line(borders).put(&title, style.bold());
+}
 
+/// The last block, while a note says how long a typical one takes.
+fn timed_block<'a>(ctx: &RenderContext<'a>) -> Option<&'a Relay> {
+    if !ctx.spotlight.names(&Subject::Figure(StageFigure::Propagation)) {
+        return None;
+    }
+    ctx.ui.spread.last_block()
+}
+
+/// The lower border of a box says when all of its nodes had the block, or that one of them has mined it.
+fn draw_arrival(ctx: &mut RenderContext<'_>, group: &Group, block: &Relay) {
+    let snapshot = ctx.snapshot;
+    let mut hops: Vec<&Hop> = Vec::new();
+    for node in group.members.iter().filter_map(|member| snapshot.nodes.get(*member)) {
+        hops.extend(block.hops.iter().find(|hop| hop.node == node.index));
+    }
+
+    let text = match hops.iter().map(|hop| hop.after).max() {
+        _ if hops.iter().any(|hop| hop.from.is_none()) => "miner".to_owned(),
+        Some(after) if hops.len() == group.members.len() => format::millis(after),
+        _ => "not yet".to_owned(),
+    };
+    let text = format!(" {} {text} ", ctx.glyphs.message);
+    let style = ctx.theme.title;
+    ctx.line(layout::bottom(layout::inset(group.frame), 1).1).put(&text, style);
+}
+
+/// The lower border of a box says how many links its nodes have among themselves. Outside of a stage, their lines are enough.
+fn draw_links_within(ctx: &mut RenderContext<'_>, group: &Group, within: Option<&Bundle>) {
+    let borders = layout::inset(group.frame);
     let is_strict = is_true_of_all(ctx, group, |known| matches!(known, Reachability::BehindRouter { keeps_port: false, .. }));
     let texts = match within {
         None if is_strict && ctx.ui.stage().is_some() => vec!["its NAT picks random ports".to_owned(), "random ports".to_owned()],
