@@ -2,7 +2,7 @@
 
 use super::{bars, frame};
 use crate::canvas::layout;
-use crate::canvas::line_writer::width;
+use crate::canvas::line_writer::{width, wrap};
 use crate::panels::peer_details::{DISCONNECT_REPUTATION, reputation_style};
 use crate::panels::topology::counts;
 use crate::state::RenderContext;
@@ -13,10 +13,10 @@ use rumormill_scenario::preset::{Stage, Subject};
 use rumormill_scenario::state::model::{Ban, Node, Peer};
 use rumormill_scenario::values::format;
 
-/// Columns of a number with the gaps around it.
+/// Columns of a reputation behind the longest bar, with the gaps around it.
 const NUMBER: u16 = 7;
 /// Columns of what an adversary is called.
-const ROLE: u16 = 10;
+const ROLE: u16 = 11;
 /// Bytes per second. Less does not fill a bar, so that pings do not look like a flood.
 const MIN_RATE: u64 = 10_000;
 /// The least reputation that fills a bar. It is a little beyond the limit for a connection, so that this is in sight.
@@ -24,6 +24,7 @@ const MIN_REPUTATION: f64 = 25.0;
 /// The most rows from one peer to the next.
 const MAX_STEP: u16 = 5;
 const TITLE: &str = "Peers of ";
+const REPUTATION: &str = "reputation";
 
 enum Row<'a> {
     Ban(&'a Ban),
@@ -168,7 +169,7 @@ fn draw_frame(ctx: &mut RenderContext<'_>, area: Rect, node: &Node, peers: usize
     let counted = format::plural(peers as u64, "peer", "peers");
     let note = match ctx.snapshot.adversary_peers(node) {
         0 => counted.clone(),
-        hostile => format!("{hostile} of {} hostile", node.peers.len()),
+        hostile => format!("adversaries: {hostile} of {}", node.peers.len()),
     };
     let inside = frame(ctx, area, &format!("{TITLE}{}", node.name), &note);
 
@@ -198,11 +199,14 @@ fn draw_axes(ctx: &mut RenderContext<'_>, table: &Table, scale: &Scale, rows: us
         ctx.line(row).skip(middle.into()).put(zero, theme.border);
     }
 
-    // The name of the limit ends above its line.
+    let room = usize::from(table.rates.x - column.x);
+    let mut rule = format!(" (drop below {DISCONNECT_REPUTATION})");
+    if REPUTATION.len() + rule.len() >= room {
+        rule = format!(" (min {DISCONNECT_REPUTATION})");
+    }
+
     let mut head = ctx.line(table.head);
-    let start = usize::from(column.x - table.head.x);
-    head.right(start + usize::from(to_limit) + 1, "dropped below", theme.bad.not_bold());
-    head.skip(1).column(start + usize::from(middle)).put("reputation", theme.label);
+    head.column(usize::from(column.x - table.head.x)).put(REPUTATION, theme.label).put(&rule, theme.bad.not_bold());
     head.skip(1).column(usize::from(table.rates.x - table.head.x)).put("sends", theme.label);
 }
 
@@ -226,13 +230,20 @@ fn draw_ban(ctx: &mut RenderContext<'_>, table: &Table, position: usize, ban: &B
     let left = format::duration(ban.until.saturating_sub(ctx.snapshot.clock.elapsed));
     let style = ctx.theme.bad;
     let columns = table.roles.union(table.rates);
-    ctx.clear(table.bar(columns, position));
-    ctx.line(table.text(columns, position)).put(&format!("banned for {left} more: {}", ban.reason), style);
+    let area = table.bar(columns, position);
+    ctx.clear(area);
+
+    let text = format!("banned for {left} more: {}", ban.reason);
+    let rows = layout::top(area, (table.thickness - 1) / 2).1;
+    let lines = if rows.height > 1 { wrap(&text, rows.width.into()) } else { vec![text.as_str()] };
+    for (row, line) in rows.rows().zip(lines) {
+        ctx.line(row).put(line, style);
+    }
 }
 
 fn draw_role(ctx: &mut RenderContext<'_>, area: Rect, node: Option<&Node>) {
     let is_adversary = node.is_some_and(|node| node.adversary.is_some());
-    let (role, style) = if is_adversary { ("attacker", ctx.theme.bad) } else { ("honest", ctx.theme.label) };
+    let (role, style) = if is_adversary { ("adversary", ctx.theme.bad) } else { ("honest", ctx.theme.label) };
     ctx.line(area).put(role, style);
 }
 
@@ -246,7 +257,9 @@ fn draw_reputation(ctx: &mut RenderContext<'_>, table: &Table, position: usize, 
 
     let number = (reputation as i64).to_string();
     let style = ctx.spot_value(&number, style);
-    ctx.line(table.text(table.numbers, position)).right(usize::from(NUMBER) - 2, &number, style);
+    let row = table.text(table.reputations.union(table.numbers), position);
+    let end = (start + cells).max(area.width / 2 + 1);
+    ctx.line(row).skip(usize::from(end) + 1).put(&number, style);
 }
 
 /// `rate` is `None` until it has been measured.
