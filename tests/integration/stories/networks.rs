@@ -44,7 +44,7 @@ fn named_node_has_a_label_in_every_picture_of_the_network() {
 
 #[test]
 fn peers_are_those_of_the_node_that_the_note_is_about() {
-    let mut presenter = Presenter::of_demo(&demo("spam", &[]));
+    let mut presenter = Presenter::of_demo(&demo("spam", &["timeline.0.select = 'n0'"]));
     for words in ["has cut the reputation", "has banned"] {
         presenter.go_to(words);
         let note = presenter.note();
@@ -66,4 +66,31 @@ fn dial_bounces_off_the_router_before_the_hole_punch() {
 
     let picture = presenter.picture(PROJECTOR);
     assert!(picture.contains(": blocked") && picture.contains(&punch.sides[0].target.to_string()), "{picture}");
+}
+
+#[test]
+fn wall_is_gone_when_the_partition_is_over() {
+    let mut presenter = Presenter::of_demo(&demo("partition-heal", &[]));
+    presenter.go_to("The network has split in two");
+    assert!(presenter.drawing(DESKTOP).contains('╏'));
+
+    presenter.go_to("The partition is over");
+    let drawing = presenter.drawing(DESKTOP);
+    assert!(drawing.contains("Network") && !drawing.contains('╏'), "{drawing}");
+}
+
+#[test]
+fn pictures_have_what_a_note_says_in_words() {
+    for (name, note, words) in [
+        ("world", "Each region shows how long", "miner"),
+        ("handshake", "It waits in his mempool", "in mempool: 12.50"),
+        ("spam", "has banned", "messages"),
+    ] {
+        let mut presenter = Presenter::of_demo(&demo(name, &[]));
+        presenter.go_to(note);
+        for size in [PROJECTOR, DESKTOP] {
+            let picture = presenter.picture(size);
+            assert!(picture.contains(words), "{picture}");
+        }
+    }
 }

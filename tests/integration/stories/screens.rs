@@ -17,7 +17,7 @@ fn example(kind: PanelKind) -> (Presenter, &'static str) {
         PanelKind::Network => (of_demo("behind-routers"), "Hole punching has made"),
         PanelKind::Chain => (of_demo("partition-heal"), "The chain has forked"),
         PanelKind::Figures => (of_demo("double-spend"), "looks safe"),
-        PanelKind::Curve => (of_demo("eclipse"), "all it sees is silence"),
+        PanelKind::Curve => (of_demo("eclipse"), "its peers pass on no blocks"),
         PanelKind::Mempool => (of_demo("fee-market"), "is still pending"),
         PanelKind::Peers => (of_demo("spam"), "has cut the reputation"),
         PanelKind::Download => (of_demo("late-joiner"), "has begun to download"),

@@ -112,7 +112,7 @@ const STATEMENTS: &[Statement] = &[
     // The first burst that finds a peer comes after a tenth of a second.
     ("All is still quiet", |run| run.clock.elapsed.as_millis() < 100),
     ("it's eclipsed", |run| has_only_hostile_peers(run) && subject(run).lag <= 1),
-    ("all it sees is silence", |run| has_only_hostile_peers(run) && subject(run).lag > 1),
+    ("its peers pass on no blocks", |run| has_only_hostile_peers(run) && subject(run).lag > 1),
     ("no public node is left", |run| running(run).all(|node| node.group.as_deref() != Some("public"))),
     ("Only the mobile node is alone", |run| {
         running(run).all(|node| node.peers.is_empty() == (node.group.as_deref() == Some("mobile")))

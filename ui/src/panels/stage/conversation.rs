@@ -3,7 +3,6 @@
 use super::digits::{self, DigitSize};
 use super::download::Progress;
 use crate::canvas::layout;
-use crate::canvas::line_writer::width;
 use crate::panels::cards::draw_outline;
 use crate::panels::sequence::conversation;
 use crate::state::RenderContext;
@@ -130,12 +129,16 @@ fn draw_card(ctx: &mut RenderContext<'_>, card: Rect, node: &Node, highest: u64,
     let news = if headers > node.height {
         format::plural(headers, "header", "headers")
     } else if let Some(amount) = pending_amount(ctx.snapshot, node) {
-        format!("pays {}", format::coins(amount))
+        format!("in mempool: {}", format::coins(amount))
     } else {
         return;
     };
-    let place = if below.is_empty() { layout::left(line, width(&label) as u16 + 2).1 } else { below };
-    ctx.put_spotted(place, &news, theme.warn);
+
+    if below.is_empty() {
+        ctx.put_spotted(layout::bottom(layout::inset(card), 1).1, &format!(" {news} "), theme.warn);
+    } else {
+        ctx.put_spotted(below, &news, theme.warn);
+    }
 }
 
 /// The amount of a payment by this node that still waits for a block.
