@@ -141,7 +141,7 @@ mod demos_play {
 
         world: "world" shows ["europe", "on the slowest link"];
 
-        thousand: "thousand" shows ["miner", "3 hops"];
+        thousand: "thousand" shows ["miner", "a ring is a hop", "3 hops"];
 
         late_joiner: "late-joiner" shows ["validated", "of 20,0", "by peer"];
 

@@ -233,11 +233,7 @@ fn draw_block(ctx: &mut RenderContext<'_>, area: Rect, legend: Rect, hops: &[Hop
     ctx.line(middle).put(miner, theme.title);
 
     let long = format!("{miner} miner of the block; a dot is a node, a ring is a hop");
-    put_longest(
-        ctx,
-        legend,
-        &[&long, &format!("{miner} miner; a ring is a hop"), &format!("{miner} miner; ring = hop"), "ring = hop"],
-    );
+    put_longest(ctx, legend, &[&long, &format!("{miner} miner; a ring is a hop"), &format!("{miner} miner")]);
     places
 }
 
