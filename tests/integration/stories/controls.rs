@@ -161,8 +161,8 @@ fn story_that_waits_in_vain_says_so_when_its_run_is_due_to_end() {
 #[test]
 fn main_panel_is_the_one_that_a_small_screen_keeps() {
     for (main, title) in [("network", "Network"), ("chain", "Chain"), ("peers", "Peers of n0")] {
-        let panels = r#"stage=[{ panel = "network" }, { panel = "peers" }, { panel = "chain" }]"#;
-        let mut presenter = Presenter::of_demo(&demo("partition-heal", &[panels, &format!("main_panel={main}")]));
+        let panels = r#"timeline.0.stage=[{ panel = "network" }, { panel = "peers" }, { panel = "chain" }]"#;
+        let mut presenter = Presenter::of_demo(&demo("partition-heal", &[panels, &format!("timeline.0.main_panel={main}")]));
         let picture = presenter.picture((60, 15));
         let titles: Vec<_> = ["Network", "Chain", "Peers of n0"].into_iter().filter(|title| picture.contains(title)).collect();
         assert_eq!(titles, [title], "{picture}");
