@@ -14,7 +14,7 @@ use std::ops::RangeInclusive;
 use std::time::Duration;
 
 /// Columns of the text beside a row.
-const LABEL: u16 = 27;
+const LABEL: u16 = 22;
 /// The fewest rows of a stream, which its text needs. With more, the last one is a gap.
 const LANE_ROWS: u16 = 2;
 /// The columns by which a block is wider than those of the next faster stream.
@@ -52,17 +52,31 @@ impl Lanes {
         }
     }
 
-    /// The cells of a block.
-    fn block(&self, rank: u16, at: Duration) -> Rect {
+    /// The cells of the blocks of a stream, whose times are in order.
+    fn blocks(&self, rank: u16, times: &[Duration]) -> Vec<Rect> {
         let lane = self.lane(self.tracks, rank);
         let faster_streams = self.count - 1 - rank;
-        let columns = 1 + GROWTH * faster_streams;
+        let most_columns = (usize::from(lane.width) / times.len().max(1)).saturating_sub(1).max(1) as u16;
+        let columns = most_columns.min(1 + GROWTH * faster_streams);
         let rows = (lane.height * (faster_streams + 1)).div_ceil(self.count);
 
+        let last = lane.width.saturating_sub(columns);
         let length = self.time.end().saturating_sub(*self.time.start()).max(Duration::from_millis(1));
-        let share = at.saturating_sub(*self.time.start()).div_duration_f64(length).min(1.0);
-        let x = lane.x + (share * f64::from(lane.width.saturating_sub(columns))).round() as u16;
-        Rect::new(x, lane.y, columns, rows).intersection(lane)
+        let mut cells = Vec::new();
+        let mut free = 0;
+        for (position, at) in times.iter().enumerate() {
+            let share = at.saturating_sub(*self.time.start()).div_duration_f64(length).min(1.0);
+            let mut x = (share * f64::from(last)).round() as u16;
+
+            // Wide blocks move apart, because together they would look like one with more work.
+            if columns > 1 {
+                let later = (times.len() - 1 - position) as u16;
+                x = x.max(free).min(last - later * (columns + 1));
+                free = x + columns + 1;
+            }
+            cells.push(Rect::new(lane.x + x, lane.y, columns, rows).intersection(lane));
+        }
+        cells
     }
 }
 
@@ -80,29 +94,25 @@ pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, stage: &Stage) {
     let mut streams: Vec<(u8, Duration)> = (0..).zip(stage.streams.iter().copied()).collect();
     streams.shared_sort_by_key(|(_, block_time)| Reverse(*block_time));
 
-    let all_work = blocks.iter().map(|block| block.difficulty).fold(0, u64::saturating_add);
     for (rank, (stream, block_time)) in (0..).zip(streams) {
         let (name, style) = bars::stream(ctx, stage, stream);
         let own: Vec<_> = blocks.iter().filter(|block| block.stream == stream).collect();
 
-        let work = own.iter().map(|block| block.difficulty).fold(0, u64::saturating_add);
-        let share = 100.0 * work as f64 / all_work.max(1) as f64;
-        let count = format::plural(own.len() as u64, "block", "blocks");
         let mut lines =
             vec![Phrase::new(name, style.bold()).text(&format!(": every {}", format_duration(block_time)), theme.text)];
-        if let Some(last) = own.last() {
-            lines.push(Phrase::new(&format!("{count}, {share:.0}% of work"), theme.text));
-            lines.push(Phrase::new(&format!("work {} each", format::exact(last.difficulty)), theme.label));
-        } else {
-            lines.push(Phrase::new("none lately", theme.label));
-        }
+        let all_work = own.iter().map(|block| block.difficulty).fold(0, u64::saturating_add);
+        lines.push(match all_work.checked_div(own.len() as u64) {
+            Some(work) => Phrase::new(&format!("work about {}", format::count(work)), theme.label),
+            None => Phrase::new("none lately", theme.label),
+        });
         lines.extend(lanes.purpose(rank).map(|purpose| Phrase::new(purpose, style)));
         for (row, line) in lines.iter().enumerate() {
             line.draw(ctx, layout::row(lanes.lane(lanes.labels, rank), row));
         }
 
-        for block in own {
-            let cells = lanes.block(rank, block.at);
+        let mut times: Vec<_> = own.iter().map(|block| block.at).collect();
+        times.shared_sort_by_key(|at| *at);
+        for cells in lanes.blocks(rank, &times) {
             // A gap keeps neighbors apart.
             let fill = if cells.width == 1 {
                 ctx.glyphs.set.choose("▌", "|").to_owned()
@@ -131,11 +141,24 @@ mod tests {
         let [start, end] = [10, 20].map(Duration::from_secs);
         let lanes = Lanes::new(Rect::new(0, 0, 74, 13), 3, start..=end);
         assert_eq!(
-            [0, 1, 2].map(|rank| lanes.block(rank, start)),
-            [Rect::new(27, 0, 5, 3), Rect::new(27, 4, 3, 2), Rect::new(27, 8, 1, 1)]
+            [0, 1, 2].map(|rank| lanes.blocks(rank, &[start])[0]),
+            [Rect::new(22, 0, 5, 3), Rect::new(22, 4, 3, 2), Rect::new(22, 8, 1, 1)]
         );
-        assert_eq!([0, 1, 2].map(|rank| lanes.block(rank, end).right()), [74; 3]);
+        assert_eq!([0, 1, 2].map(|rank| lanes.blocks(rank, &[end])[0].right()), [74; 3]);
         assert_eq!(lanes.axis.y, 12);
         assert_eq!(Lanes::new(Rect::new(0, 0, 74, 31), 3, start..=end).axis.y, 30);
+    }
+
+    #[test]
+    fn blocks_of_one_moment_stay_apart() {
+        let end = Duration::from_secs(20);
+        let lanes = Lanes::new(Rect::new(0, 0, 74, 13), 3, Duration::ZERO..=end);
+        for at in [Duration::ZERO, end] {
+            for count in 2..=17 {
+                let cells = lanes.blocks(1, &vec![at; count]);
+                assert!(cells.iter().all(|cells| cells.width > 1), "{cells:?}");
+                assert!(cells.windows(2).all(|pair| pair[0].right() < pair[1].x), "{cells:?}");
+            }
+        }
     }
 }
