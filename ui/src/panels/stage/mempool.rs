@@ -18,7 +18,7 @@ use std::cmp::Reverse;
 /// Columns of the line behind the next block, with its margins.
 const DIVIDER: u16 = 2;
 /// The most columns from one payment to the next.
-const MAX_STEP: usize = 10;
+const MAX_STEP: usize = 24;
 /// The latest blocks, which may not have reached all nodes.
 const SPREADING_BLOCKS: usize = 3;
 /// Columns between two entries of the legend.
@@ -26,15 +26,37 @@ const GAP: u16 = 2;
 /// The columns from the divider on that the legend needs with all its words.
 const ROOM_FOR_LEGEND: u16 = 54;
 
+/// What sets a payment apart, beyond its fee.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Kind {
+    Plain,
+    /// It was in a block that has been dropped.
+    Returned,
+    /// No fee can get it into the next block, because an earlier one of its sender has to go first.
+    HeldBack,
+    /// The miner would have selected it, but hasn't received it yet.
+    OnItsWay,
+}
+
+impl Kind {
+    fn symbol(self, ctx: &RenderContext<'_>) -> &'static str {
+        let set = ctx.glyphs.set;
+        match self {
+            Self::Plain => set.choose("█", "#"),
+            Self::Returned => set.choose("▓", "%"),
+            Self::HeldBack => set.choose("▒", "+"),
+            Self::OnItsWay => set.choose("░", "."),
+        }
+    }
+}
+
 /// The listed payments that wait, in the order of their columns.
 struct Queue {
     transfers: Vec<Transfer>,
-    /// For each of them, whether it was in a block that has been dropped.
-    is_returned: Vec<bool>,
+    /// For each of them.
+    kinds: Vec<Kind>,
     /// How many of them the next block has; `None` if no miner has told, as in old recordings.
     selected: Option<usize>,
-    /// The lowest nonce of each sender among those that aren't selected, or fill the block.
-    first_nonces: SmallMap<AccountId, u64>,
 }
 
 impl Queue {
@@ -55,17 +77,26 @@ impl Queue {
             let first = first_nonces.get_or_insert_with(from, || nonce);
             *first = nonce.min(*first);
         }
-        Self {
-            transfers: waiting.iter().map(|payment| payment.transfer).collect(),
-            is_returned: waiting.iter().map(|payment| payment.status == PaymentStatus::Returned).collect(),
-            selected: snapshot.next_block.is_some().then_some(count),
-            first_nonces,
-        }
-    }
 
-    /// Whether no fee can get a payment into the next block, because an earlier one of its sender has to go first.
-    fn is_held_back(&self, transfer: &Transfer) -> bool {
-        self.selected.is_some() && self.first_nonces.get(&transfer.from).is_some_and(|first| *first < transfer.nonce)
+        // A selection that has payments of the last block is out of date, and tells nothing about the others.
+        let lowest_fee = waiting[..count].last().map(|payment| payment.transfer.fee);
+        let is_current = count == next_block.len();
+        let mut kinds = Vec::new();
+        for (position, payment) in waiting.iter().enumerate() {
+            let Transfer { from, nonce, fee, .. } = payment.transfer;
+            let is_passed_over = position >= count && is_current && lowest_fee.is_some_and(|lowest| fee > lowest);
+            kinds.push(match payment.status {
+                PaymentStatus::Returned => Kind::Returned,
+                _ if snapshot.next_block.is_some() && first_nonces.get(&from).is_some_and(|first| *first < nonce) => {
+                    Kind::HeldBack
+                }
+                PaymentStatus::Pending if is_passed_over => Kind::OnItsWay,
+                _ => Kind::Plain,
+            });
+        }
+
+        let transfers = waiting.iter().map(|payment| payment.transfer).collect();
+        Self { transfers, kinds, selected: snapshot.next_block.is_some().then_some(count) }
     }
 }
 
@@ -105,12 +136,9 @@ impl Columns {
         (position * self.room() / self.count) as u16
     }
 
-    /// The columns of a payment. Where there is room for gaps, all are equally wide.
-    fn width(&self, position: usize) -> u16 {
-        match self.room() / self.count {
-            step @ 2.. => step as u16 - 1,
-            _ => (self.offset(position + 1) - self.offset(position)).max(1),
-        }
+    /// The columns of a payment, without the gap behind it.
+    fn width(&self) -> u16 {
+        (self.room() / self.count).saturating_sub(1).max(1) as u16
     }
 
     /// The offset of the line behind the next block; `None` if all payments are in it.
@@ -157,35 +185,24 @@ pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, stage: &Stage) {
     draw_names(ctx, &queue, &columns);
 }
 
-fn held_back_symbol(ctx: &RenderContext<'_>) -> &'static str {
-    ctx.glyphs.set.choose("▒", "+")
-}
-
-fn returned_symbol(ctx: &RenderContext<'_>) -> &'static str {
-    ctx.glyphs.set.choose("▚", "%")
-}
-
 fn draw_columns(ctx: &mut RenderContext<'_>, queue: &Queue, columns: &Columns) {
     let theme = ctx.theme;
     let set = ctx.glyphs.set;
     for (position, transfer) in queue.transfers.iter().enumerate() {
-        let is_returned = queue.is_returned[position];
+        let kind = queue.kinds[position];
         let style = match named(ctx, &transfer.from) {
             Some(_) => theme.ok,
-            None if is_returned => theme.warn,
+            None if kind == Kind::Returned => theme.warn,
             None if position < columns.in_block => theme.accent,
             None => theme.link,
         };
 
         let height = columns.eighths(transfer.fee);
-        let width = columns.width(position);
+        let width = columns.width();
         for row in 0..height.div_ceil(8) {
-            let symbol = if is_returned {
-                returned_symbol(ctx)
-            } else if queue.is_held_back(transfer) {
-                held_back_symbol(ctx)
-            } else {
-                set.choose(EIGHTHS[usize::from((height - 8 * row).min(8)) - 1], "#")
+            let symbol = match kind {
+                Kind::Plain => set.choose(EIGHTHS[usize::from((height - 8 * row).min(8)) - 1], "#"),
+                _ => kind.symbol(ctx),
             };
             ctx.line(columns.cells(columns.x(position), row, width)).put(&symbol.repeat(width.into()), style);
         }
@@ -202,21 +219,29 @@ fn draw_legend(ctx: &mut RenderContext<'_>, row: Rect, queue: &Queue, columns: &
     let theme = ctx.theme;
     let mut entries = Vec::new();
 
-    let returned = queue.is_returned.iter().filter(|is_returned| **is_returned).count() as u64;
+    let returned = queue.kinds.iter().filter(|kind| **kind == Kind::Returned).count() as u64;
     if returned > 0 {
-        let text = format!("{} {} from dropped blocks", returned_symbol(ctx), format::exact(returned));
+        let text = format!("{} {} from dropped blocks", Kind::Returned.symbol(ctx), format::exact(returned));
         entries.push((0, Phrase::new(&text, theme.warn.bold())));
+        if queue.kinds[..columns.in_block].contains(&Kind::Plain) {
+            entries.push((0, Phrase::new(&format!("{} others", Kind::Plain.symbol(ctx)), theme.accent)));
+        }
     } else if queue.selected.is_some_and(|count| count > 0) {
         entries.push((0, next_block_entry(ctx, block_capacity, theme.accent)));
     }
     if let Some(x) = columns.divider() {
         entries.push((x + DIVIDER, Phrase::new("have to wait", theme.label)));
     }
-    if queue.transfers.iter().zip(&queue.is_returned).any(|(transfer, is_returned)| !is_returned && queue.is_held_back(transfer))
-    {
-        let is_roomy = columns.divider().is_some_and(|x| row.width.saturating_sub(x) >= ROOM_FOR_LEGEND);
-        let text = format!("{} behind an earlier one{}", held_back_symbol(ctx), if is_roomy { " from its payer" } else { "" });
+
+    let is_on_its_way = queue.kinds.contains(&Kind::OnItsWay);
+    if queue.kinds.contains(&Kind::HeldBack) {
+        let is_roomy = !is_on_its_way && columns.divider().is_some_and(|x| row.width.saturating_sub(x) >= ROOM_FOR_LEGEND);
+        let text =
+            format!("{} behind an earlier one{}", Kind::HeldBack.symbol(ctx), if is_roomy { " from its payer" } else { "" });
         entries.push((0, Phrase::new(&text, theme.label)));
+    }
+    if is_on_its_way {
+        entries.push((0, Phrase::new(&format!("{} on its way", Kind::OnItsWay.symbol(ctx)), theme.label)));
     }
 
     let mut used = 0;
@@ -241,7 +266,7 @@ fn next_block_entry(ctx: &RenderContext<'_>, block_capacity: u64, style: Style) 
 
 /// The fee below each column. Where they are too narrow: below the first, the last one in the block, and the last of all.
 fn draw_fees(ctx: &mut RenderContext<'_>, row: Rect, queue: &Queue, columns: &Columns) {
-    let positions = if usize::from(columns.width(0)) >= "0.01".len() {
+    let positions = if usize::from(columns.width()) >= "0.01".len() {
         (0..columns.count).collect()
     } else {
         vec![0, columns.in_block.saturating_sub(1), columns.count - 1]
@@ -253,7 +278,7 @@ fn draw_fees(ctx: &mut RenderContext<'_>, row: Rect, queue: &Queue, columns: &Co
     for position in positions {
         let text = format::coins(queue.transfers[position].fee);
         let x = columns.x(position);
-        let start = usize::from(x + columns.width(position)).saturating_sub(width(&text)).min(x.into());
+        let start = usize::from(x + columns.width()).saturating_sub(width(&text)).min(x.into());
         if start >= used {
             writer.column(start).put(&text, style);
             used = start + width(&text) + 1;
@@ -272,7 +297,7 @@ fn draw_names(ctx: &mut RenderContext<'_>, queue: &Queue, columns: &Columns) {
         let is_low = above + 2 <= plot.height;
         let Some(label) = label(ctx, transfer, if is_low { "" } else { left }, style) else { continue };
         let column = columns.x(position);
-        let x = column + if is_low { 0 } else { columns.width(position) };
+        let x = column + if is_low { 0 } else { columns.width() };
         let x = x.min(plot.width.saturating_sub(label.width()));
 
         // A label stays above the other columns where it can, and never covers an earlier label.
@@ -326,7 +351,7 @@ mod tests {
     fn payments_fill_the_plot_and_stay_within_it() {
         for count in 1..200 {
             let columns = columns(count, count / 2);
-            let right = columns.x(count - 1) + columns.width(count - 1);
+            let right = columns.x(count - 1) + columns.width();
             assert!(right <= 42 && (count < 4 || right >= 40), "{count} end at {right}");
         }
     }
