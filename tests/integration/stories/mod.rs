@@ -1,5 +1,6 @@
 //! Presents the built-in demos and lessons on a dashboard, with the keys that a presenter uses.
 
+mod cards;
 mod causes;
 mod controls;
 mod decks;

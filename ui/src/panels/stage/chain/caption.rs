@@ -3,7 +3,7 @@
 use super::card::{self, IS_HERE, payment_count};
 use super::grid::Grid;
 use super::window::Window;
-use super::{ancestors, focus};
+use super::{ancestors, focus, in_common};
 use crate::canvas::layout;
 use crate::panels::stage::phrase::Phrase;
 use crate::state::{Condition, RenderContext};
@@ -13,21 +13,26 @@ use rumormill_scenario::preset::{Stage, Subject};
 use rumormill_scenario::state::model::{BlockPlace, ChainBlock, total_blocks, total_work};
 use rumormill_scenario::values::format;
 
+/// Follows the length of the winning branch, which could be taken for that of the whole main chain.
+const SINCE_FORK: &str = "since the fork";
+
 struct Branch<'a> {
+    /// The position of its tip in the chain.
+    position: usize,
     tip: &'a ChainBlock,
     /// Those after the fork, the highest first. It has none if its tip is the last common block.
     blocks: Vec<&'a ChainBlock>,
 }
 
 impl<'a> Branch<'a> {
-    fn new(chain: &'a [ChainBlock], tip: usize, fork: Option<u64>) -> Self {
-        let all = ancestors(chain, tip).map(|position| &chain[position]);
-        let tip = &chain[tip];
+    fn new(chain: &'a [ChainBlock], position: usize, fork: Option<u64>) -> Self {
+        let all = ancestors(chain, position).map(|position| &chain[position]);
+        let tip = &chain[position];
         let blocks = all.take_while(|block| match tip.place {
             BlockPlace::Stale => block.place == BlockPlace::Stale,
             _ => fork.is_some_and(|fork| block.height > fork),
         });
-        Self { tip, blocks: blocks.collect() }
+        Self { position, tip, blocks: blocks.collect() }
     }
 
     fn is_stale(&self) -> bool {
@@ -64,7 +69,8 @@ impl<'a> Branch<'a> {
     }
 
     /// The most important first, because a low card has no room for all.
-    fn lines(&self, ctx: &RenderContext<'_>, stage: &Stage, columns: u16) -> Vec<Phrase> {
+    fn lines(&self, ctx: &RenderContext<'_>, stage: &Stage, area: Rect) -> Vec<Phrase> {
+        let columns = area.width;
         let (name, style) = self.name(ctx);
         let style = style.not_bold();
         let mut lines = vec![Phrase::new(&name, style.bold())];
@@ -73,6 +79,8 @@ impl<'a> Branch<'a> {
         if !self.blocks.is_empty() {
             lines.push(Phrase::default().value(&length, style));
         }
+        let after_length = lines.len();
+
         if !stage.streams.is_empty()
             && let Some(work @ 1..) = total_work(self.blocks.iter().copied())
         {
@@ -97,8 +105,22 @@ impl<'a> Branch<'a> {
         let is_at_stake = self.tip.place != BlockPlace::Shared && stage.streams.is_empty();
         if self.blocks.len() > 1 && payments > 1 && is_complete && is_at_stake {
             lines.push(Phrase::new(&payment_count(ctx, payments, columns), style));
+            if let count @ 1.. = self.payments_in_both(&ctx.snapshot.chain) {
+                lines.push(Phrase::new(&format!("{} in both rows", format::count(count)), ctx.theme.label));
+            }
+        }
+
+        let has_room = lines.len() < area.height.into() && SINCE_FORK.len() <= columns.into();
+        if has_room && !self.blocks.is_empty() && self.tip.place == BlockPlace::Shared && !self.tip.is_secret {
+            lines.insert(after_length, Phrase::new(SINCE_FORK, style));
         }
         lines
+    }
+
+    /// The payments of a dropped branch that the winner had at the same heights, so that they needn't be mined again.
+    fn payments_in_both(&self, chain: &[ChainBlock]) -> u64 {
+        let beside = chain.partition_point(|block| block.height <= self.tip.height);
+        in_common(chain, self.position)[..beside].iter().sum()
     }
 
     /// How far a secret branch is ahead of the public ones.
@@ -124,11 +146,19 @@ impl<'a> Branch<'a> {
     }
 }
 
-/// Describes the branch in a lane behind its last card.
-pub(super) fn draw(ctx: &mut RenderContext<'_>, stage: &Stage, window: &Window, grid: &Grid<'_>, lane: usize) {
+/// Describes the branch in a lane behind its last card, which may be that of a `pending` payment.
+pub(super) fn draw(
+    ctx: &mut RenderContext<'_>,
+    stage: &Stage,
+    window: &Window,
+    grid: &Grid<'_>,
+    lane: usize,
+    pending: Option<Rect>,
+) {
     let blocks = &ctx.snapshot.chain;
     let Some(&last_card) = window.shown.iter().rfind(|position| window.lanes[**position] == lane) else { return };
     let Some(card) = grid.card(blocks[last_card].height, lane) else { return };
+    let card = pending.filter(|pending| pending.y == card.y).unwrap_or(card);
     let mut area = Rect { x: card.right() + 1, width: grid.area.width, ..card }.intersection(grid.area);
 
     // On a narrow screen, the end of a branch may have no card.
@@ -141,7 +171,7 @@ pub(super) fn draw(ctx: &mut RenderContext<'_>, stage: &Stage, window: &Window, 
         area = layout::left(area, grid.spacing.gap - 1).1;
     }
 
-    let lines = Branch::new(blocks, tip, window.fork).lines(ctx, stage, area.width);
+    let lines = Branch::new(blocks, tip, window.fork).lines(ctx, stage, area);
     let has_margin = lines.iter().all(|line| line.width() < area.width);
     let area = layout::left(area, has_margin.into()).1;
     let first_row = usize::from(lines.len() < area.height.into());

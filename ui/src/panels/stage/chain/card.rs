@@ -18,6 +18,11 @@ use rumormill_scenario::values::format;
 
 /// Blocks with more room are hardly ever full.
 const SMALL_BLOCK: u64 = 100;
+/// The outline of a card, and a margin at its sides.
+const PADDING: Margin = Margin::new(2, 1);
+const HEIGHT_SIZE: DigitSize = DigitSize::Narrow;
+/// The rows of a payment whose payer, receiver and amount each have their own.
+const PAYMENT_ROWS: u16 = 3;
 /// Follows the name of a node at its tip.
 pub(super) const IS_HERE: &str = " is here";
 
@@ -95,33 +100,38 @@ impl Card<'_> {
     pub(super) fn draw(&self, ctx: &mut RenderContext<'_>, area: Rect, stage: &Stage) {
         let style = style(ctx, stage, self.block);
         draw_outline(ctx, area, style, self.block.is_secret);
-        self.title(ctx, style.bold()).draw(ctx, layout::row(layout::inset(area), 0));
+        let title = self.title(ctx, style.bold());
+        let top = layout::row(layout::inset(area), 0);
+        title.draw(ctx, top);
 
-        let inside = area.inner(Margin::new(2, 1));
+        let inside = area.inner(PADDING);
         let detail = Detail::of(stage);
         if detail == Detail::Hashes {
             return self.draw_hashes(ctx, inside);
         }
 
-        let lines = self.lines(ctx, stage, inside.width);
-        for (row, line) in lines.iter().enumerate() {
-            line.draw(ctx, layout::row(inside, row));
-        }
+        let has_story = !story_payments(ctx, self.block).is_empty();
+        let shows_height = detail == Detail::Payments && !self.has_traffic && inside.height > HEIGHT_SIZE.rows();
+        let rows = inside.height - if shows_height && !has_story { HEIGHT_SIZE.rows() } else { 0 };
 
-        // A low card has room for one more line in its outline.
-        if let Some(line) = lines.get(usize::from(inside.height))
-            && line.width() <= inside.width
-        {
-            let outline = layout::bottom(layout::inset(area), 1).1;
-            ctx.line(outline).put(&" ".repeat(usize::from(line.width()) + 2), style);
-            line.draw(ctx, layout::inset(outline));
+        // On a crowded card, the first line joins the title. It may never push out a payment of the story.
+        let mut lines = self.lines(ctx, stage, inside);
+        let behind_title = layout::left(top, title.width()).1;
+        if lines.len() > rows.into() {
+            if lines[0].width() <= behind_title.width {
+                let margin = if lines[0].width() < behind_title.width { " " } else { "" };
+                lines.remove(0).text(margin, style).draw(ctx, behind_title);
+            } else if has_story {
+                lines.remove(0);
+            }
         }
+        draw_lines(ctx, inside, &lines);
 
         let rest = layout::top(inside, lines.len() as u16).1;
         match detail {
             Detail::Work => self.draw_work(ctx, rest, style),
-            Detail::Payments if !self.has_traffic => self.draw_height(ctx, rest, style),
-            Detail::Payments if story_payments(ctx, self.block).is_empty() => self.draw_payments(ctx, rest, style),
+            Detail::Payments if shows_height => self.draw_height(ctx, rest, style),
+            Detail::Payments if self.has_traffic && !has_story => self.draw_payments(ctx, rest, style),
             _ => {}
         }
     }
@@ -153,8 +163,9 @@ impl Card<'_> {
     }
 
     /// The first one is always that of the miner, or of the stream.
-    fn lines(&self, ctx: &RenderContext<'_>, stage: &Stage, columns: u16) -> Vec<Phrase> {
+    fn lines(&self, ctx: &RenderContext<'_>, stage: &Stage, area: Rect) -> Vec<Phrase> {
         let theme = ctx.theme;
+        let columns = area.width;
         let block = self.block;
         let style = style(ctx, stage, block);
         let detail = Detail::of(stage);
@@ -182,7 +193,7 @@ impl Card<'_> {
             let style = if self.is_stale() { theme.warn.crossed_out() } else { style };
             lines.extend(match detail {
                 Detail::Fees => fee_lines(ctx, transfer, style, columns),
-                _ => payment_lines(ctx, transfer, style, columns),
+                _ => payment_lines(ctx, transfer, style, area),
             });
         }
 
@@ -230,7 +241,7 @@ impl Card<'_> {
     /// In large digits at the bottom, if there is room.
     fn draw_height(&self, ctx: &mut RenderContext<'_>, area: Rect, style: Style) {
         let text = format::exact(self.block.height);
-        let size = DigitSize::Narrow;
+        let size = HEIGHT_SIZE;
         if ctx.glyphs.set == GlyphSet::Unicode && size.rows() <= area.height && size.columns(&text) <= area.width.into() {
             digits::draw(ctx, layout::bottom(area, size.rows()).1, &text, size, style);
         }
@@ -267,23 +278,46 @@ impl Card<'_> {
     }
 }
 
-/// Who pays whom, and how much.
-fn payment_lines(ctx: &RenderContext<'_>, transfer: &Transfer, style: Style, columns: u16) -> Vec<Phrase> {
+fn draw_lines(ctx: &mut RenderContext<'_>, area: Rect, lines: &[Phrase]) {
+    for (row, line) in lines.iter().enumerate() {
+        line.draw(ctx, layout::row(area, row));
+    }
+}
+
+/// A payment that is in no block yet.
+pub(super) fn draw_pending(ctx: &mut RenderContext<'_>, area: Rect, transfer: &Transfer) {
+    let theme = ctx.theme;
+    draw_outline(ctx, area, theme.label, true);
+    ctx.line(layout::row(layout::inset(area), 0)).put(" pending ", theme.text.bold());
+
+    let inside = area.inner(PADDING);
+    let lines = payment_lines(ctx, transfer, theme.ok.bold(), inside);
+    draw_lines(ctx, inside, &lines);
+}
+
+/// Who pays whom, and how much. The payer is the first to give way.
+fn payment_lines(ctx: &RenderContext<'_>, transfer: &Transfer, style: Style, area: Rect) -> Vec<Phrase> {
     let from = ctx.snapshot.account_name(&transfer.from);
     let to = ctx.snapshot.account_name(&transfer.to);
+    let coins = format::coins(transfer.amount);
     let arrow = format!("{} ", ctx.glyphs.arrow);
-    let receiver = focus::owner(ctx, &transfer.to);
+    let owner = focus::owner(ctx, &transfer.to);
 
-    let mut lines = Vec::new();
-    let mut line = Phrase::default().subject(&from, focus::owner(ctx, &transfer.from), style);
-    if width(&from) + 1 + width(&arrow) + width(&to) <= columns.into() {
-        line = line.text(" ", style);
-    } else {
-        lines.push(std::mem::take(&mut line));
+    let payer = Phrase::default().subject(&from, focus::owner(ctx, &transfer.from), style);
+    let amount = Phrase::default().value(&coins, style);
+    let room = usize::from(area.width).saturating_sub(width(&from) + 1);
+    if width(&arrow) + width(&to) <= room {
+        return vec![payer.text(" ", style).text(&arrow, style).subject(&to, owner, style), amount];
     }
-    lines.push(line.text(&arrow, style).subject(&to, receiver, style));
-    lines.push(Phrase::default().value(&format::coins(transfer.amount), style));
-    lines
+
+    let receiver = Phrase::new(&arrow, style).subject(&to, owner, style);
+    if area.height >= PAYMENT_ROWS {
+        vec![payer, receiver, amount]
+    } else if coins.len() <= room {
+        vec![payer.text(" ", style).value(&coins, style), receiver]
+    } else {
+        vec![amount, receiver]
+    }
 }
 
 /// What a payer has offered, and how long it has waited if the note tells.

@@ -3,7 +3,7 @@
 use super::card;
 use crate::state::RenderContext;
 use rumormill_scenario::preset::{StageFigure, Subject};
-use rumormill_scenario::state::model::{AccountId, BlockPlace, ChainBlock, Node, Reorg};
+use rumormill_scenario::state::model::{AccountId, BlockPlace, ChainBlock, Node, Reorg, Transfer};
 use rumormill_scenario::values::format;
 
 #[derive(Default)]
@@ -55,6 +55,15 @@ fn names_reorg(ctx: &RenderContext<'_>, reorg: &Reorg) -> bool {
 
 fn has_named_payer(ctx: &RenderContext<'_>, block: &ChainBlock) -> bool {
     card::story_payments(ctx, block).iter().any(|transfer| owner(ctx, &transfer.from).is_some())
+}
+
+/// The latest payment that waits for a block, if the note names its payer and its receiver.
+pub(super) fn pending<'a>(ctx: &RenderContext<'a>) -> Option<&'a Transfer> {
+    let waiting = ctx.snapshot.payments.iter().filter(|payment| payment.status.is_waiting());
+    let named = waiting.filter(|it| owner(ctx, &it.transfer.from).is_some() && owner(ctx, &it.transfer.to).is_some());
+    let unmined =
+        named.filter(|it| !ctx.snapshot.chain.iter().any(|block| card::story_payments(ctx, block).contains(&&it.transfer)));
+    unmined.max_by_key(|payment| payment.at).map(|payment| &payment.transfer)
 }
 
 /// The node of an account, if the note names it.

@@ -75,11 +75,31 @@ pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, stage: &Stage) {
     }
 
     draw_joints(ctx, &window, &grid);
+    let pending = if detail == Detail::Payments { draw_pending(ctx, &window, &grid) } else { None };
     if has_captions {
         for lane in &window.rows {
-            caption::draw(ctx, stage, &window, &grid, *lane);
+            caption::draw(ctx, stage, &window, &grid, *lane, pending);
         }
     }
+}
+
+/// Shows a pending payment of the note where the next public block would go, and returns that place.
+fn draw_pending(ctx: &mut RenderContext<'_>, window: &Window, grid: &Grid<'_>) -> Option<Rect> {
+    let transfer = focus::pending(ctx)?;
+    let blocks = &ctx.snapshot.chain;
+    let tip = blocks.iter().rposition(|block| !block.is_secret && block.place != BlockPlace::Stale)?;
+    let lane = window.lanes[tip];
+    if window.shown.iter().rfind(|position| window.lanes[**position] == lane) != Some(&tip) {
+        return None;
+    }
+
+    let card = grid.card(blocks[tip].height, lane)?;
+    let area = Rect { x: card.right() + grid.spacing.joint, ..card };
+    if area.right() + grid.spacing.caption > grid.area.right() {
+        return None;
+    }
+    card::draw_pending(ctx, area.intersection(grid.area), transfer);
+    Some(area)
 }
 
 /// An empty card, where the first block will be.
@@ -107,9 +127,17 @@ fn roles(ctx: &RenderContext<'_>, stage: &Stage, mined_again: &[u64]) -> Vec<Rol
 
 /// For each block beyond the last dropped branch, how many of that branch's payments it has.
 fn mined_again(blocks: &[ChainBlock]) -> Vec<u64> {
-    let mut counts = vec![0; blocks.len()];
-    let Some(tip) = (0..blocks.len()).rfind(|position| window::dropped_length(blocks, *position) > 1) else { return counts };
+    let Some(tip) = (0..blocks.len()).rfind(|position| window::dropped_length(blocks, *position) > 1) else {
+        return vec![0; blocks.len()];
+    };
 
+    let mut counts = in_common(blocks, tip);
+    counts[..blocks.partition_point(|block| block.height <= blocks[tip].height)].fill(0);
+    counts
+}
+
+/// For each block that isn't stale, how many payments it has in common with the dropped branch that ends at `tip`.
+fn in_common(blocks: &[ChainBlock], tip: usize) -> Vec<u64> {
     let mut dropped = Vec::new();
     for position in ancestors(blocks, tip).take_while(|position| blocks[*position].place == BlockPlace::Stale) {
         let transfers = blocks[position].transfers.as_deref().unwrap_or_default();
@@ -117,8 +145,9 @@ fn mined_again(blocks: &[ChainBlock]) -> Vec<u64> {
     }
     let dropped: SmallSet<_> = dropped.into_iter().collect();
 
+    let mut counts = vec![0; blocks.len()];
     for (block, count) in blocks.iter().zip(&mut counts) {
-        if block.height > blocks[tip].height && block.place != BlockPlace::Stale {
+        if block.place != BlockPlace::Stale {
             let transfers = block.transfers.as_deref().unwrap_or_default();
             *count = transfers.iter().filter(|it| dropped.contains(&(it.from, it.nonce, it.to))).count() as u64;
         }

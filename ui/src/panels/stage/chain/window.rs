@@ -160,14 +160,24 @@ impl Window {
         let rivals: Vec<_> = self.roots(blocks).into_iter().map(|position| self.lanes[position]).collect();
 
         let mut rows = Vec::from_iter(used);
+        let branches = rows.len();
+        if rivals.len() > 1 {
+            rows.retain(|lane| *lane == 0 || rivals.contains(lane) || self.is_attached(blocks, *lane));
+        }
         rows.shared_sort_by_key(|lane| *lane > 0 && !rivals.contains(lane));
-        self.other_branches = rows.len().saturating_sub(count);
         rows.truncate(count);
+        self.other_branches = branches - rows.len();
         rows.shared_sort_by_key(|lane| *lane);
 
         self.shown.retain(|position| rows.contains(&self.lanes[*position]));
         self.heights.retain(|height| self.shown.iter().any(|position| blocks[*position].height == *height));
         self.rows = rows;
+    }
+
+    /// Whether the picture shows where the branch in a lane begins.
+    fn is_attached(&self, blocks: &[ChainBlock], lane: usize) -> bool {
+        let first = self.shown.iter().find(|position| self.lanes[**position] == lane);
+        first.and_then(|position| blocks[*position].parent).is_some_and(|parent| self.shown.contains(&parent))
     }
 
     /// The first cards of the branches.
