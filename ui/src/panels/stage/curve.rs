@@ -71,8 +71,9 @@ impl Bounds {
         Some(Self { lowest: 0, highest: highest.max(1), end })
     }
 
+    /// A value beyond the axis stays there, so that its curve leaves the chart instead of running along the edge.
     fn point(&self, at: Duration, value: u64) -> (f64, f64) {
-        (at.min(self.end).as_secs_f64(), value.clamp(self.lowest, self.highest) as f64)
+        (at.min(self.end).as_secs_f64(), value as f64)
     }
 
     /// The corners of a staircase, because each value holds until the next one.
@@ -96,7 +97,7 @@ impl Bounds {
 
 pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, stage: &Stage, figure: StageFigure, beside: Option<StageFigure>) {
     let inside = frame(ctx, area, "Over time", "");
-    let all = series(ctx, figure, beside);
+    let all = series(ctx, stage, figure, beside);
     let Some(bounds) = Bounds::new(all.iter().map(|series| series.points), figure.is_share(), ctx.snapshot.clock.elapsed) else {
         return ctx.placeholder(inside, "nothing measured yet");
     };
@@ -106,9 +107,13 @@ pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, stage: &Stage, figur
 }
 
 /// The figure first.
-fn series<'a>(ctx: &RenderContext<'a>, figure: StageFigure, beside: Option<StageFigure>) -> Vec<Series<'a>> {
+fn series<'a>(ctx: &RenderContext<'a>, stage: &Stage, figure: StageFigure, beside: Option<StageFigure>) -> Vec<Series<'a>> {
     let theme = ctx.theme;
-    let own = if figure == StageFigure::AdversaryShare { theme.bad } else { theme.warn };
+    let is_hostile = match figure {
+        StageFigure::NodeHeight => subject(ctx, stage).is_some_and(|node| node.adversary.is_some()),
+        _ => figure == StageFigure::AdversaryShare,
+    };
+    let own = if is_hostile { theme.bad } else { theme.warn };
     // Beside it, blue is the color of the honest nodes.
     let other = if beside == Some(StageFigure::AdversaryPower) { theme.text } else { theme.accent };
 
@@ -216,7 +221,7 @@ mod tests {
         let points = points(&[(1, 1_000_000), (5, 330_000), (60, 390_000)]);
         let bounds = Bounds::new([&points[..]].into_iter(), true, Duration::from_secs(80)).unwrap();
         assert_eq!((bounds.lowest, bounds.highest), (250_000, 450_000));
-        assert_eq!(bounds.staircase(&points)[0], (1.0, 450_000.0));
+        assert_eq!(bounds.staircase(&points)[0], (1.0, 1_000_000.0));
     }
 
     #[test]
