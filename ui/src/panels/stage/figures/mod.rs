@@ -53,13 +53,26 @@ pub(super) fn unlisted(stage: &Stage) -> Vec<StageFigure> {
 }
 
 /// The point of a note is what it names of the preset's own figures. Otherwise it's whatever figure it names.
-fn ranks(stage: &Stage, figures: &[StageFigure]) -> Vec<Rank> {
+fn ranks(stage: &Stage, figures: &[StageFigure], contents: &[Content]) -> Vec<Rank> {
+    let mut leads = Vec::new();
+    for (figure, content) in figures.iter().zip(contents) {
+        if is_named(stage, *figure) || (*figure == StageFigure::Payment && has_named_value(stage, content)) {
+            leads.push(figure);
+        }
+    }
+
     let added = unlisted(stage);
-    let mut leads: Vec<_> = figures.iter().filter(|figure| is_named(stage, **figure)).collect();
     if leads.iter().any(|figure| !added.contains(figure)) {
         leads.retain(|figure| !added.contains(figure));
     }
     figures.iter().map(|figure| if leads.contains(&figure) { Rank::Lead } else { Rank::Background }).collect()
+}
+
+/// Whether the note names the amount or the state of a payment.
+fn has_named_value(stage: &Stage, payment: &Content) -> bool {
+    let Content::Number(text, _) = payment else { return false };
+    let Some((amount, state)) = text.split_once(' ') else { return false };
+    stage.mentions.iter().any(|mention| mention.text == amount || mention.text == state)
 }
 
 pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, stage: &Stage, title: Option<&str>, figures: &[StageFigure]) {
@@ -67,7 +80,7 @@ pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, stage: &Stage, title
     let node = subject(ctx, stage);
     let contents: Vec<_> = figures.iter().map(|figure| content(ctx, stage, node, *figure)).collect();
 
-    let ranked: Vec<_> = ranks(stage, figures).into_iter().zip(&contents).collect();
+    let ranked: Vec<_> = ranks(stage, figures, &contents).into_iter().zip(&contents).collect();
     let cells = grid::cells(&ranked, inside, ctx.glyphs.set.choose(DigitSize::Huge, DigitSize::Text));
     for ((figure, content), cell) in figures.iter().zip(&contents).zip(cells) {
         draw_figure(ctx, cell, stage, *figure, content);
