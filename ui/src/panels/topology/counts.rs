@@ -99,7 +99,7 @@ fn typical_hops(ctx: &RenderContext<'_>) -> Option<Count> {
         let hops = format::plural(count, "hop", "hops");
         let subject = Subject::Value(hops.clone());
         if ctx.spotlight.names(&subject) {
-            return Some(Count { subject, symbol: (ctx.glyphs.arrow, ctx.theme.text), text: format!("typically {hops}") });
+            return Some(Count { subject, symbol: (ctx.glyphs.arrow, ctx.theme.text), text: format!("all within {hops}") });
         }
     }
     None
