@@ -52,7 +52,8 @@ is_done() {
     [ ! -s "$work/$session.code" ] || return 0
     if has_dashboard; then
         [[ $line != *" node "* ]] || return 0
-        tmux send-keys -t "$session" q
+        # Lesson 0 would hash the letter.
+        if shows 'stop typing'; then tmux send-keys -t "$session" Escape; else tmux send-keys -t "$session" q; fi
     elif shows '^> *$'; then
         tmux send-keys -t "$session" "no idea" Enter
     fi
