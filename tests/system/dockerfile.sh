@@ -62,6 +62,7 @@ mkdir -p "$base"/{stubs,tmp,usr}
 for name in apt-get make rustup {x86_64,aarch64}-linux-gnu-gcc; do stub "$base/stubs/$name" true; done
 stub "$base/stubs/cargo" "$(
     cat <<'END'
+case $* in *web/bundle*) touch dist/web/rumormill_bg.wasm ;; esac
 target=$(echo "$*" | grep -oE '[a-z0-9_]+-unknown-linux-musl') || exit 0
 mkdir -p "target/$target/dist"
 commit=${RUMORMILL_COMMIT-$(git --git-dir=.git rev-parse --verify HEAD 2>/dev/null)}
