@@ -46,9 +46,9 @@ fn named_block_keeps_its_large_number() {
 }
 
 #[test]
-fn high_fee_that_has_not_reached_the_miner_is_explained() {
+fn high_fee_that_the_miner_has_not_selected_is_marked() {
     let picture = at_note("fee-market", "Who gets into a block first?").drawing(PROJECTOR);
-    assert!(picture.contains("░ on its way"), "{picture}");
+    assert!(picture.contains("░ left out"), "{picture}");
 }
 
 #[test]

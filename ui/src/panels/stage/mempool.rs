@@ -34,8 +34,8 @@ enum Kind {
     Returned,
     /// No fee can get it into the next block, because an earlier one of its sender has to go first.
     HeldBack,
-    /// The miner would have selected it, but hasn't received it yet.
-    OnItsWay,
+    /// It offers enough, but the miner hasn't selected it.
+    LeftOut,
 }
 
 impl Kind {
@@ -45,7 +45,7 @@ impl Kind {
             Self::Plain => set.choose("█", "#"),
             Self::Returned => set.choose("▓", "%"),
             Self::HeldBack => set.choose("▒", "+"),
-            Self::OnItsWay => set.choose("░", "."),
+            Self::LeftOut => set.choose("░", "."),
         }
     }
 }
@@ -90,7 +90,7 @@ impl Queue {
                 _ if snapshot.next_block.is_some() && first_nonces.get(&from).is_some_and(|first| *first < nonce) => {
                     Kind::HeldBack
                 }
-                PaymentStatus::Pending if is_passed_over => Kind::OnItsWay,
+                PaymentStatus::Pending if is_passed_over => Kind::LeftOut,
                 _ => Kind::Plain,
             });
         }
@@ -233,15 +233,15 @@ fn draw_legend(ctx: &mut RenderContext<'_>, row: Rect, queue: &Queue, columns: &
         entries.push((x + DIVIDER, Phrase::new("have to wait", theme.label)));
     }
 
-    let is_on_its_way = queue.kinds.contains(&Kind::OnItsWay);
+    let has_left_out = queue.kinds.contains(&Kind::LeftOut);
     if queue.kinds.contains(&Kind::HeldBack) {
-        let is_roomy = !is_on_its_way && columns.divider().is_some_and(|x| row.width.saturating_sub(x) >= ROOM_FOR_LEGEND);
+        let is_roomy = !has_left_out && columns.divider().is_some_and(|x| row.width.saturating_sub(x) >= ROOM_FOR_LEGEND);
         let text =
             format!("{} behind an earlier one{}", Kind::HeldBack.symbol(ctx), if is_roomy { " from its payer" } else { "" });
         entries.push((0, Phrase::new(&text, theme.label)));
     }
-    if is_on_its_way {
-        entries.push((0, Phrase::new(&format!("{} on its way", Kind::OnItsWay.symbol(ctx)), theme.label)));
+    if has_left_out {
+        entries.push((0, Phrase::new(&format!("{} left out", Kind::LeftOut.symbol(ctx)), theme.label)));
     }
 
     let mut used = 0;
