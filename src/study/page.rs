@@ -15,7 +15,7 @@ const TEMPLATE: &str = include_str!("page.html");
 /// A longer list of failures is folded, because it would push the chart off the screen.
 const MAX_OPEN_FAILURES: usize = 3;
 
-/// Without this, a reader would take bars that overlap for a contradiction of the sentence.
+/// Overlapping error bars would otherwise seem to contradict the sentence.
 const PAIRED: &str = "Settings are compared seed by seed, so an effect can be clear although its bars overlap.";
 
 /// `version` is that of the program that made the runs.

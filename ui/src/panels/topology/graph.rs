@@ -36,7 +36,7 @@ pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, lines: Lines, metric
         routes.push((route, kind));
     }
     links::draw(ctx, drawing, &routes);
-    // An audience takes any divider for a wall, even after the partition that has kept the sides apart is over.
+    // On a stage, a divider would look like a partition even after it has healed.
     if has_cuts || ctx.ui.stage().is_none() {
         draw_dividers(ctx, drawing, &dividers, has_cuts);
     }
