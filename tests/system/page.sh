@@ -46,10 +46,16 @@ def is_waiting():
     return run("return document.getElementById('story').dataset.waiting") == "true"
 
 
+def waiting_note():
+    """The note of the step at which the story waits. Read in one call, because the page can move on between two."""
+    return run("const { waiting } = document.getElementById('story').dataset;"
+               "return waiting === 'true' ? document.getElementById('note').textContent : null")
+
+
 def next_step():
-    before = text("note")
+    before = waiting_note()
     point("continue")
-    wait(lambda: is_waiting() and text("note") != before, f"nothing follows {before!r}")
+    wait(lambda: waiting_note() not in (None, before), f"nothing follows {before!r}")
 
 
 def buttons():
@@ -81,7 +87,7 @@ open_page("")
 wait(lambda: is_shown("welcome"), "there is no first screen")
 check(not is_shown("play") and not is_shown("link"), "the first screen has buttons of a run")
 point("demo")
-wait(lambda: "has 12 nodes" in text("note") and is_waiting(), "the demo does not wait at its first step")
+wait(lambda: "has 12 nodes" in (waiting_note() or ""), "the demo does not wait at its first step")
 check(not is_shown("welcome"), "a running demo shows what does not apply")
 first, places = text("note"), buttons()
 point("continue")
@@ -138,11 +144,11 @@ next_step()
 note = text("note")
 next_step()
 point("previous")
-wait(lambda: text("note") == note, "Back does not lead to the previous step")
+wait(lambda: waiting_note() == note, "Back does not lead to the step before the latest")
 link = browser.copy_link()
 check(link.endswith("step=2"), f"the link has no step: {link}")
 browser.open(link)
-wait(lambda: is_waiting() and text("note") == note, "a copied link does not open at its step")
+wait(lambda: waiting_note() == note, "a copied link does not open at its step")
 
 open_page("#partition-heal&seed=7&at=0:45")
 wait(lambda: "paused" in text("text").lower() and "0:45" in text("text"), "the link does not lead to its moment")
@@ -263,11 +269,11 @@ browser.type("1 q")
 check(run("return document.getElementById('prediction').value") == "1 q", "typing does not go into the prediction")
 # From here on with the mouse only.
 point("begin")
-wait(lambda: "has split in two" in text("note") and is_waiting(), "the lesson does not start")
-while "(the answer)" not in text("text"):
+wait(lambda: "has split in two" in (waiting_note() or ""), "the lesson does not start")
+while not run("return document.getElementById('continue').disabled"):
     check(not is_shown("lesson-answer"), "the answer is shown before it is asked for")
     next_step()
-wait(lambda: is_shown("lesson-answer"), "the answer is not shown")
+wait(lambda: is_shown("lesson-answer") and "(the answer)" in text("text"), "the answer is not shown")
 check("deepest, in blocks" in text("lesson-numbers") and "timeline.fault.for=10s" in text("text"), "the answer has no numbers")
 wait(lambda: browser.shows("You predicted: 1 q"), "the answer does not repeat the prediction")
 check(is_shown("sequel") and run("return document.getElementById('sequel').hash") == "#lesson-7", "the end offers no next lesson")
