@@ -174,3 +174,8 @@ pub(crate) const DETAILED_NODES: u32 = 64;
 pub(crate) const CHECKED_DRAWS: usize = 32;
 /// Keys in a path of `[draw]`. The parser limits the depth of TOML, but not the dots in a quoted key, and the reader recurses for each.
 pub(crate) const MAX_DRAWN_PATH: usize = 250;
+
+/// The highest rate or burst of unrequested messages that can be set. A node can't handle that many in a second.
+pub(crate) const MAX_MESSAGE_LIMIT: u32 = 10_000_000;
+/// A burst of unrequested messages is this many seconds' worth: about what piles up on a link before it is given up as dead.
+pub(crate) const BURST_SECONDS: u64 = 5;

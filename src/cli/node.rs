@@ -83,7 +83,9 @@ pub(super) fn run(
     let print_config = arguments.config.print_config;
     let configuration = Configuration::load(arguments.config, matches, std::env::vars_os(), default_data_dir)?;
     if print_config {
-        configuration.settings.warning().iter().for_each(|warning| write_stderr(format_args!("warning: {warning}")));
+        if let Some(warning) = configuration.warning() {
+            write_stderr(format_args!("warning: {warning}"));
+        }
         write_stdout(&configuration.print());
         return Ok(ExitCode::SUCCESS);
     }

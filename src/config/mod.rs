@@ -34,6 +34,9 @@ use values::{MaxPerIp, Number};
 /// Peers and DNS seeds that a node takes: it keeps trying all of them.
 const MAX_NAMES: usize = 100;
 
+/// Payments per second that a node's limits should allow for. Unlike a preset, it can't know how busy its network will be.
+const ASSUMED_PAYMENTS: f64 = 10.0;
+
 const PRINTED_HEADER: &str = "\
 # The configuration of this node, with the source of each value. To use it again, save it as node.toml in the data directory, or pass it
 # with --config FILE. Lines that start with # have no value or no effect.
@@ -99,6 +102,24 @@ impl Configuration {
         let mut config = self.settings.protocol();
         self.tuning.apply(&mut config);
         config
+    }
+
+    /// What is valid, but probably not intended.
+    pub(crate) fn warning(&self) -> Option<String> {
+        let warnings: Vec<_> = self.settings.warning().into_iter().chain(self.limit_warning()).collect();
+        (!warnings.is_empty()).then(|| warnings.join(". "))
+    }
+
+    fn limit_warning(&self) -> Option<String> {
+        let spec = self.settings.chain.spec();
+        let blocks = spec.streams().map(|(_, stream)| 1_000.0 / stream.block_time_ms as f64).sum();
+        let limit = self.tuning.tight_limit(self.settings.protocol(), blocks, ASSUMED_PAYMENTS)?;
+
+        let setting = self.layers.describe(&SharedKey::name_of("relay", limit.key));
+        Some(format!(
+            "{setting} is so low that honest peers may be banned. For {ASSUMED_PAYMENTS} payments a second, raise it to {}",
+            limit.needed
+        ))
     }
 
     /// The configuration as a `node.toml`, with the source of each value.

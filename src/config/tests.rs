@@ -545,3 +545,18 @@ fn given_peers_that_do_not_fit_are_a_warning() {
     assert_eq!(warning("2"), None);
     assert!(warning("1").is_some_and(|text| text.contains("Raise it to 2")));
 }
+
+#[test]
+fn limits_reach_the_node_and_tight_ones_are_a_warning() {
+    let arguments = ["--relay-message-rate", "200", "--relay-seen-time", "20s", "--discovery-max-addresses", "50"];
+    let configuration = load(&arguments, &[("RUMORMILL_DISCOVERY_MAX_PER_SUBNET", "3")]).unwrap();
+    let limits = configuration.protocol().limits;
+    assert_eq!(
+        (limits.message_rate, limits.seen_time.as_secs(), limits.addresses, limits.addresses_per_subnet),
+        (200, 20, 50, 3)
+    );
+    assert_eq!(configuration.warning(), None);
+
+    let warning = load(&["--relay-message-rate", "5"], &[]).unwrap().warning().unwrap();
+    assert!(warning.starts_with("--relay-message-rate") && warning.contains("honest peers may be banned"), "{warning}");
+}

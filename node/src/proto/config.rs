@@ -1,8 +1,12 @@
 //! Configuration of a node.
 
-use super::limits::{BODIES_PER_PEER, CHECK_RETRY_INTERVALS, INITIAL_DOWNLOAD, REFUSAL};
+use super::limits::{
+    ADDRESSES_PER_SUBNET, BODIES_PER_PEER, BOOK_ADDRESSES, CHECK_RETRY_INTERVALS, INITIAL_DOWNLOAD, NEW_ADDRESSES, REFUSAL,
+    SEEN_TIME, SPAM_BURST, SPAM_RATE,
+};
 use super::{HostPeer, Situation, canonical};
 use crate::chain::{AccountId, NodeId};
+use crate::util::Rate;
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
@@ -76,6 +80,53 @@ pub struct Config {
     pub dials_only_given: bool,
     /// Keeps networks apart that have the same chain and keys, as a cluster and its copy do. Nodes connect only if theirs are equal.
     pub realm: Option<String>,
+    /// How much the node accepts from peers, and how much of it it remembers.
+    pub limits: Limits,
+}
+
+/// The [limits](super::limits) that can be changed. Start from the default, and assign the fields that should differ.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Limits {
+    /// Unrequested messages that a peer may send per second. Further ones are ignored, and each second's worth of those costs the
+    /// peer reputation.
+    pub message_rate: u64,
+    /// Unrequested messages that a peer may send at once.
+    pub message_burst: u64,
+    /// Addresses in the address book, at most [`MAX_BOOK_ADDRESSES`](super::limits::MAX_BOOK_ADDRESSES).
+    pub addresses: usize,
+    /// Addresses of one public /24 (IPv4) or /48 (IPv6) among them.
+    pub addresses_per_subnet: usize,
+    /// How long a transaction is remembered as seen. It may be forgotten after half of this time.
+    pub seen_time: Duration,
+}
+
+impl Limits {
+    pub(super) fn unrequested_messages(&self) -> Rate {
+        Rate { burst: self.message_burst.max(1), count: self.message_rate.max(1), per: Duration::from_secs(1) }
+    }
+
+    /// The part of the address book for addresses that have never answered. It is the same share of any book.
+    pub(super) const fn new_addresses(&self) -> usize {
+        self.addresses.saturating_mul(NEW_ADDRESSES) / BOOK_ADDRESSES
+    }
+
+    /// The rest, for those that have.
+    pub(super) const fn tried_addresses(&self) -> usize {
+        self.addresses - self.new_addresses()
+    }
+}
+
+impl Default for Limits {
+    fn default() -> Self {
+        Self {
+            message_rate: SPAM_RATE,
+            message_burst: SPAM_BURST,
+            addresses: BOOK_ADDRESSES,
+            addresses_per_subnet: ADDRESSES_PER_SUBNET,
+            seen_time: SEEN_TIME,
+        }
+    }
 }
 
 /// What a node does about network address translation, for itself and for its peers.
@@ -475,6 +526,7 @@ impl Default for Config {
             announce: None,
             plot_divisor: 1,
             situation: None,
+            limits: Limits::default(),
         }
     }
 }

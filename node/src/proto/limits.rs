@@ -1,4 +1,4 @@
-//! Limits and intervals of the state machine, each with its unit and reason.
+//! Limits and intervals of the state machine, each with its unit and reason. A few are only the defaults of [`Limits`](super::Limits).
 
 use super::Mining;
 use crate::wire::limits::MAX_PAYLOAD;
@@ -79,6 +79,8 @@ pub const SCARCE_PERCENT: usize = 90;
 pub const NEAR: Duration = Duration::from_millis(50);
 /// Limit of addresses in the address book. One takes about 300 bytes, with its indexes.
 pub const BOOK_ADDRESSES: usize = 10_000;
+/// The largest address book that can be configured. Its file must still be read at the next start.
+pub const MAX_BOOK_ADDRESSES: usize = 100_000;
 /// Limit of addresses that never answered; the rest is for tried ones. The ratio is that of Bitcoin Core's tables.
 pub const NEW_ADDRESSES: usize = 8_000;
 /// Limit of addresses that answered once.

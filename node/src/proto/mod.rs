@@ -52,7 +52,7 @@ mod value;
 
 pub use block_details::{ChangedBody, HeaderDetails};
 pub use config::Mining;
-pub use config::{AddressScope, Bandwidth, Config, Discovery, NatTraversal, Relay, Reputation, Sync, SyncMode, Timing};
+pub use config::{AddressScope, Bandwidth, Config, Discovery, Limits, NatTraversal, Relay, Reputation, Sync, SyncMode, Timing};
 pub use connection::ReceiveLimits;
 pub use connection::{ConnectionId, Direction, HostPeer};
 pub use discovery::kademlia::LookedUp;

@@ -127,7 +127,7 @@ impl Report {
 
         self.last_traffic = cx.now;
         cx.event(Event::TrafficStats {
-            peers: peers.traffic(cx.now),
+            peers: peers.traffic(cx),
             duplicates: cx.metrics.duplicates,
             mempool: mempool.len(),
             mempool_bytes: mempool.bytes(),

@@ -17,8 +17,8 @@ pub const KEY_FILE: &str = "identity.key";
 pub const LOCK_FILE: &str = "lock";
 /// The address book.
 pub const ADDRESSES_FILE: &str = "addresses.json";
-/// Largest address book that is read, in bytes: 10,000 addresses take up to 500 each.
-pub const ADDRESSES_BYTES: u64 = 8 << 20;
+/// Largest address book that is read, in bytes: 100,000 addresses take up to 500 each.
+pub const ADDRESSES_BYTES: u64 = 64 << 20;
 /// Unreadable address books that are kept under other names.
 pub const ADDRESSES_KEPT_ASIDE: u32 = 100;
 /// Default directories for nodes on a free port.

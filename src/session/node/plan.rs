@@ -113,7 +113,7 @@ impl<'a> StartPlan<'a> {
             uses_upnp: settings.upnp && cfg!(feature = "upnp"),
             class: settings.join.clone(),
             session: SessionPlan { has_state_readers, survives_lost_lines: true, ..session },
-            failures: failures(settings),
+            failures: failures(configuration),
             notice: notice(settings),
         }
     }
@@ -224,9 +224,10 @@ fn protocol_config(configuration: &Configuration, network: &Network) -> Config {
     config
 }
 
-fn failures(settings: &Settings) -> Vec<PartFailure> {
+fn failures(configuration: &Configuration) -> Vec<PartFailure> {
+    let settings = &configuration.settings;
     let mut failures = Vec::new();
-    if let Some(error) = settings.warning() {
+    if let Some(error) = configuration.warning() {
         failures.push(PartFailure { part: diagnosis::CONFIGURATION, error });
     }
     if settings.upnp && !cfg!(feature = "upnp") {

@@ -261,11 +261,11 @@ impl Peers {
     }
 
     /// Traffic of all connections, except query connections that this node opened.
-    pub(super) fn traffic(&self, now: Time) -> Vec<PeerTraffic> {
+    pub(super) fn traffic(&self, cx: &Context) -> Vec<PeerTraffic> {
         let reported = self.connections.iter().filter(|(_, peer)| peer.purpose.is_reported());
         let with_reputation = |(connection, peer): (&ConnectionId, &Peer)| PeerTraffic {
-            reputation: Some(self.reputation(&peer.id, now)),
-            ..peer.traffic(*connection, now)
+            reputation: Some(self.reputation(&peer.id, cx.now)),
+            ..peer.traffic(cx, *connection)
         };
         reported.map(with_reputation).collect()
     }

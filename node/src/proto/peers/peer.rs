@@ -7,8 +7,7 @@ use super::tips::ReportedTip;
 use crate::chain::NodeId;
 use crate::proto::context::Context;
 use crate::proto::limits::{
-    ANSWER_TIMEOUT, FIND_NODE_BURST, FIND_NODE_PAUSE, PING_BURST, PING_RATE, SERVED_BURST, SERVED_RATE, SPAM_BURST, SPAM_RATE,
-    UNKNOWN_MESSAGES,
+    ANSWER_TIMEOUT, FIND_NODE_BURST, FIND_NODE_PAUSE, PING_BURST, PING_RATE, SERVED_BURST, SERVED_RATE, UNKNOWN_MESSAGES,
 };
 use crate::proto::peer_data::{PeerDiscovery, PeerRelay, PeerSync};
 use crate::proto::scope::Range;
@@ -103,7 +102,6 @@ struct Budgets {
     served_bytes: TokenBucket,
 }
 
-const UNREQUESTED: Rate = Rate { burst: SPAM_BURST, count: SPAM_RATE, per: Duration::from_secs(1) };
 const PINGS: Rate = Rate { burst: PING_BURST, count: PING_RATE, per: Duration::from_secs(1) };
 const FIND_NODE: Rate = Rate { burst: FIND_NODE_BURST, count: 1, per: FIND_NODE_PAUSE };
 const SERVED: Rate = Rate { burst: SERVED_BURST, count: SERVED_RATE, per: Duration::from_secs(1) };
@@ -297,7 +295,7 @@ impl Peer {
     /// Adapts a limit to the reputation of the peer: a good one raises it up to four times.
     pub(crate) fn adapt(&self, rate: &Rate) -> Rate {
         let percent = 100 + self.budgets.bonus;
-        Rate { burst: rate.burst * u64::from(percent) / 100, count: rate.count, per: rate.per * 100 / percent }
+        Rate { burst: rate.burst.saturating_mul(percent.into()) / 100, count: rate.count, per: rate.per * 100 / percent }
     }
 
     /// Sets the reputation that [`Self::adapt`] uses, in hundredths.
@@ -310,9 +308,9 @@ impl Peer {
     }
 
     /// The counters of the connection.
-    pub(crate) fn traffic(&self, connection: ConnectionId, now: Time) -> PeerTraffic {
-        let quiet_ms = u64::try_from(now.since(self.times.received).as_millis()).ok();
-        PeerTraffic { connection: connection.0, rate_used: self.rate_used(now), quiet_ms, ..self.traffic }
+    pub(crate) fn traffic(&self, cx: &Context, connection: ConnectionId) -> PeerTraffic {
+        let quiet_ms = u64::try_from(cx.now.since(self.times.received).as_millis()).ok();
+        PeerTraffic { connection: connection.0, rate_used: self.rate_used(cx), quiet_ms, ..self.traffic }
     }
 
     /// Emits [`Event::PeerMessages`] if it has anything new to say.
@@ -332,13 +330,13 @@ impl Peer {
     }
 
     /// Used percentage of the limit for unrequested messages.
-    fn rate_used(&self, now: Time) -> u8 {
-        let rate = self.adapt(&UNREQUESTED);
-        (self.budgets.unrequested.used(&rate, now) * 100 / rate.burst) as u8
+    fn rate_used(&self, cx: &Context) -> u8 {
+        let rate = self.adapt(&cx.config.limits.unrequested_messages());
+        (self.budgets.unrequested.used(&rate, cx.now) * 100 / rate.burst) as u8
     }
 
     /// Counts a received message.
-    pub(crate) fn check_rate(&mut self, now: Time, message: &Message) -> Allowance {
+    pub(crate) fn check_rate(&mut self, cx: &Context, message: &Message) -> Allowance {
         let unrequested = match message.kind().unrequested() {
             Unrequested::Always => true,
             Unrequested::UnlessAnswer if message.kind() == MessageKind::Peers => {
@@ -347,12 +345,12 @@ impl Peer {
             Unrequested::UnlessAnswer => !message.is_answer(),
             Unrequested::Never => false,
         };
-        let rate = self.adapt(&UNREQUESTED);
-        if !unrequested || self.budgets.unrequested.take(1, &rate, now) {
+        let rate = self.adapt(&cx.config.limits.unrequested_messages());
+        if !unrequested || self.budgets.unrequested.take(1, &rate, cx.now) {
             return Allowance::Within;
         }
         self.budgets.ignored += 1;
-        if self.budgets.ignored.is_multiple_of(SPAM_RATE) { Allowance::Spam } else { Allowance::Exceeded }
+        if self.budgets.ignored.is_multiple_of(rate.count) { Allowance::Spam } else { Allowance::Exceeded }
     }
 
     /// Counts bytes to be sent on request; true once for each burst beyond the limit.

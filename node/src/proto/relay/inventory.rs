@@ -1,19 +1,20 @@
 //! Recently announced transactions: whether they arrived, which peer they are requested from, and which peers have them.
 //!
 //! Arrived transactions live in two generations. New ones go into the young one. When that is full or old, it replaces the old one. So
-//! a transaction is remembered for at least half of [`SEEN_TIME`], unless more than half of [`SEEN_IDS`] newer ones arrive.
+//! a transaction is remembered for at least half of its `seen_time`, unless more than half of [`SEEN_IDS`] newer ones arrive.
 //!
 //! A generation numbers its transactions, and has one bit for each of them and each peer. So an entry takes about 30 bytes and no
 //! allocation, which matters when thousands of simulated nodes remember the same transactions.
 
 use crate::chain::TxId;
-use crate::proto::limits::{SEEN_IDS, SEEN_TIME};
+use crate::proto::limits::SEEN_IDS;
 use crate::proto::{ConnectionId, Time};
 use crate::small_map::SmallMap;
 use crate::util::id_prefix;
 use std::collections::BTreeMap;
 #[allow(clippy::disallowed_types, reason = "see `Generation`")]
 use std::collections::HashMap;
+use std::time::Duration;
 
 /// A transaction that has not arrived yet.
 pub(crate) struct Request {
@@ -69,11 +70,12 @@ pub(crate) struct Inventory {
     young: Generation,
     old: Generation,
     since: Time,
+    seen_time: Duration,
 }
 
 impl Inventory {
-    pub(crate) fn new(now: Time) -> Self {
-        Self { requests: BTreeMap::new(), young: Generation::default(), old: Generation::default(), since: now }
+    pub(crate) fn new(seen_time: Duration, now: Time) -> Self {
+        Self { requests: BTreeMap::new(), young: Generation::default(), old: Generation::default(), since: now, seen_time }
     }
 
     /// The peers that have a transaction; `None` if it is unknown.
@@ -164,7 +166,7 @@ impl Inventory {
 
     /// Drops the old generation if the young one is full or old.
     pub(crate) fn rotate(&mut self, now: Time) {
-        if self.young.next_number >= SEEN_IDS / 2 || now.since(self.since) > SEEN_TIME / 2 {
+        if self.young.next_number >= SEEN_IDS / 2 || now.since(self.since) > self.seen_time / 2 {
             (self.old, self.since) = (std::mem::take(&mut self.young), now);
         }
     }
@@ -173,7 +175,7 @@ impl Inventory {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use std::time::Duration;
+    use crate::proto::limits::SEEN_TIME;
 
     fn id(n: u32) -> TxId {
         let mut bytes = [0; 32];
@@ -183,7 +185,7 @@ mod tests {
 
     #[test]
     fn transaction_is_new_once() {
-        let mut inventory = Inventory::new(Time(0));
+        let mut inventory = Inventory::new(SEEN_TIME, Time(0));
         assert!(inventory.arrive(id(1), None, Time(0)).1);
         assert!(!inventory.arrive(id(1), None, Time(0)).1);
         inventory.forget(&id(1));
@@ -192,7 +194,7 @@ mod tests {
 
     #[test]
     fn requested_transaction_is_new_when_it_arrives() {
-        let mut inventory = Inventory::new(Time(0));
+        let mut inventory = Inventory::new(SEEN_TIME, Time(0));
         inventory.request(id(1), ConnectionId(7), Time(9));
         assert_eq!(inventory.requested(&id(1)), Some((ConnectionId(7), Time(9))));
         assert_eq!(inventory.all_requested().collect::<Vec<_>>(), [&id(1)]);
@@ -203,7 +205,7 @@ mod tests {
 
     #[test]
     fn arrival_ends_the_request_and_is_new_once() {
-        let mut inventory = Inventory::new(Time(0));
+        let mut inventory = Inventory::new(SEEN_TIME, Time(0));
         inventory.request(id(1), ConnectionId(7), Time(9));
         assert_eq!(inventory.arrive(id(1), Some(ConnectionId(8)), Time(1)), (Some((ConnectionId(7), Time(9))), true));
         assert_eq!(inventory.arrive(id(1), Some(ConnectionId(7)), Time(2)), (None, false));
@@ -215,7 +217,7 @@ mod tests {
 
     #[test]
     fn requested_entry_survives_a_new_generation() {
-        let mut inventory = Inventory::new(Time(0));
+        let mut inventory = Inventory::new(SEEN_TIME, Time(0));
         inventory.request(id(1), ConnectionId(7), Time(9));
         let later = Time(0) + SEEN_TIME;
         assert!(!inventory.entry(id(1), later).add(ConnectionId(7)));
@@ -225,7 +227,7 @@ mod tests {
 
     #[test]
     fn size_is_limited_and_requests_are_kept() {
-        let mut inventory = Inventory::new(Time(0));
+        let mut inventory = Inventory::new(SEEN_TIME, Time(0));
         let asked = id(u32::MAX);
         inventory.request(asked, ConnectionId(7), Time(9));
         for n in 0..3 * SEEN_IDS as u32 {
@@ -239,18 +241,22 @@ mod tests {
 
     #[test]
     fn entries_expire() {
-        let mut inventory = Inventory::new(Time(0));
-        inventory.arrive(id(1), None, Time(0));
-        let later = Time(0) + SEEN_TIME + Duration::from_secs(1);
-        inventory.arrive(id(2), None, later);
-        assert!(inventory.holders(&id(1)).is_some(), "kept for one rotation");
-        inventory.arrive(id(3), None, later + SEEN_TIME);
-        assert!(inventory.holders(&id(1)).is_none());
+        for seen_time in [Duration::from_secs(2), SEEN_TIME] {
+            let mut inventory = Inventory::new(seen_time, Time(0));
+            inventory.arrive(id(1), None, Time(0));
+            let later = Time(0) + seen_time + Duration::from_secs(1);
+            inventory.arrive(id(2), None, later);
+            assert!(inventory.holders(&id(1)).is_some(), "kept for one rotation");
+            inventory.arrive(id(3), None, later + seen_time / 2);
+            assert!(inventory.holders(&id(1)).is_some(), "the generation is not old yet");
+            inventory.arrive(id(4), None, later + seen_time);
+            assert!(inventory.holders(&id(1)).is_none());
+        }
     }
 
     #[test]
     fn holder_is_added_once_to_each_transaction_until_its_connection_closes() {
-        let mut inventory = Inventory::new(Time(0));
+        let mut inventory = Inventory::new(SEEN_TIME, Time(0));
         let mut add = |number, peer| inventory.entry(id(number), Time(0)).add(ConnectionId(peer));
         assert!((0..200).all(|number| add(number, 1) && !add(number, 1) && add(number, 2)));
         inventory.forget_holder(ConnectionId(1));

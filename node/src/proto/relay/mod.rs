@@ -17,7 +17,7 @@ mod transactions;
 
 use super::limits::{LOADS_PER_PEER, MEMPOOL_ANSWER, SEEN_IDS, TRANSACTIONS_CHECKING, TRANSACTIONS_IN_FLIGHT};
 use super::peers::{Peers, Sender};
-use super::{ConnectionId, Time};
+use super::{Config, ConnectionId, Time};
 use crate::chain::{Mempool, TxId};
 use crate::small_map::SmallMap;
 use crate::util::RecentIds;
@@ -50,9 +50,9 @@ pub(crate) struct Relay {
 }
 
 impl Relay {
-    pub(crate) fn new(now: Time) -> Self {
+    pub(crate) fn new(config: &Config, now: Time) -> Self {
         Self {
-            inventory: Inventory::new(now),
+            inventory: Inventory::new(config.limits.seen_time, now),
             checking: SmallMap::new(),
             rejected: Vec::new(),
             loads: SmallMap::new(),

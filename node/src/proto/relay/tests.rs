@@ -14,7 +14,7 @@ fn fixture(peers: u8) -> (Fixture, Relay, Ledger, Mempool) {
     }
     let ledger = Ledger::new(easy_spec());
     let mempool = Mempool::new(ledger.state().clone());
-    let relay = Relay::new(fixture.cx.now);
+    let relay = Relay::new(&fixture.cx.config, fixture.cx.now);
     (fixture, relay, ledger, mempool)
 }
 

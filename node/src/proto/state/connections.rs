@@ -267,7 +267,7 @@ impl State {
         peers.update_shortage(cx);
         peers.update_admission(cx);
         peer.report_messages(cx, connection);
-        let (query, traffic) = (peer.purpose == Purpose::InboundQuery, peer.traffic(connection, cx.now));
+        let (query, traffic) = (peer.purpose == Purpose::InboundQuery, peer.traffic(cx, connection));
         cx.event(Event::Disconnected { connection, peer: peer.id, address: peer.address, reason, query, traffic });
         discovery.on_disconnected(cx, peers, &peer);
         self.sync.schedule(cx, peers);

@@ -21,7 +21,7 @@ impl State {
         if !peer.is_ready() && !peer.is_querying() {
             return self.on_handshake_message(connection, message);
         }
-        match peer.check_rate(cx.now, message) {
+        match peer.check_rate(cx, message) {
             Allowance::Within => {}
             allowance => {
                 cx.metrics.count(Metric::Ignored);

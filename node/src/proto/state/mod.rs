@@ -76,7 +76,7 @@ impl State {
             peers: Peers::new(seed),
             discovery: Discovery::new(&config, keys.node_id(), seed, now),
             traversal: Traversal::default(),
-            relay: Relay::new(now),
+            relay: Relay::new(&config, now),
             payments: Payments::default(),
             protocols: Protocols::default(),
             decisions: Decisions::new(&ledger),

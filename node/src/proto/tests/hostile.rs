@@ -81,13 +81,32 @@ fn messages_beyond_the_limit_are_ignored_and_then_cost_reputation() {
 }
 
 #[test]
+fn message_rate_and_burst_can_be_set() {
+    let mut config = Config::default();
+    config.limits.message_rate = 10;
+    config.limits.message_burst = 30;
+    let mut fixture = Fixture::new(config);
+    let connection = fixture.add_peer(1, Direction::Inbound);
+    let Fixture { cx, peers } = &mut fixture;
+    let peer = peers.get_mut(&connection).unwrap();
+
+    let burst: Vec<_> = (0..40).map(|_| peer.check_rate(cx, &Message::Heartbeat)).collect();
+    assert!(burst[..30].iter().all(|allowance| *allowance == Allowance::Within));
+    assert!(burst[30..39].iter().all(|allowance| *allowance == Allowance::Exceeded));
+    assert!(burst[39] == Allowance::Spam, "a second's worth of ignored messages is penalized");
+
+    cx.now = cx.now + SECOND;
+    assert_eq!((0..20).filter(|_| peer.check_rate(cx, &Message::Heartbeat) == Allowance::Within).count(), 10);
+}
+
+#[test]
 fn peer_with_a_good_reputation_may_send_four_times_as_much() {
     let mut fixture = Fixture::new(Config::default());
     let connection = fixture.add_peer(1, Direction::Inbound);
     let Fixture { cx, peers } = &mut fixture;
     let allowed = |peers: &mut Peers| {
         let peer = peers.get_mut(&connection).unwrap();
-        (0..100_000).take_while(|_| peer.check_rate(cx.now, &Message::Heartbeat) == Allowance::Within).count() as u64
+        (0..100_000).take_while(|_| peer.check_rate(cx, &Message::Heartbeat) == Allowance::Within).count() as u64
     };
     assert_eq!(allowed(peers), limits::SPAM_BURST);
     peers.get_mut(&connection).unwrap().set_reputation(10_000);

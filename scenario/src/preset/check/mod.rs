@@ -38,6 +38,7 @@ pub(super) fn check(document: &DeTable<'_>, file_name: &str, report: &Report) ->
     let mut reader = Reader::new(report, document);
     let preset = reader.read_preset(file_name)?;
     reader.check_hash_rates(&preset);
+    reader.check_message_limits(&preset);
     Some(preset)
 }
 

@@ -3,10 +3,11 @@
 use super::document::SpannedValue;
 use super::{Reader, items, key_span, value_span};
 use crate::preset::model::strategy;
-use crate::preset::{Adversaries, AttackKind, Chain, Expectation, Nodes, Seal, TrafficRate, Tuning, What};
+use crate::preset::{Adversaries, AttackKind, Chain, Expectation, Nodes, Preset, Seal, TrafficRate, Tuning, What};
 use crate::values::toml_errors::{Diagnostic, Span};
 use crate::values::{Overlap, Selection, exact, format};
 use rumormill_node::link::MILLION;
+use rumormill_node::proto::Config;
 use rumormill_node::proto::limits::PUBLISH_RATE;
 use std::time::Duration;
 
@@ -58,6 +59,20 @@ impl Reader<'_, '_> {
                 let label = format!("wanted: at least the value of `{low}`");
                 self.mistake(value_span(table, high), format!("`{high}` is less than `{low}`"), label);
             }
+        }
+    }
+
+    /// Warns if the preset's own traffic would count as spam.
+    pub(super) fn check_message_limits(&self, preset: &Preset) {
+        let Some(table) = self.node("relay") else { return };
+        let first_stream = preset.nodes.mining.iter().map(|mining| mining.block_time);
+        let block_times = first_stream.chain(preset.chain.streams.iter().map(|stream| stream.block_time));
+        let blocks = block_times.map(|time| time.as_secs_f64().recip()).sum();
+
+        if let Some(limit) = preset.tuning().tight_limit(Config::default(), blocks, preset.traffic.transactions_per_second) {
+            let what = format!("`{}` is so low that honest nodes may ban each other", limit.key);
+            let label = format!("the blocks, payments and pings of this network need at least {}", limit.needed);
+            self.report.add(Diagnostic::new(value_span(table, limit.key), what).label(label).warning());
         }
     }
 

@@ -1,8 +1,9 @@
 //! Parameters of nodes. Presets and `node.toml` have the same tables, and [`SharedKey`](crate::preset::SharedKey) makes them variables
 //! and arguments of a single node. A default that depends on the profile or is no value of the key stands in words in `x-default`.
 
-use crate::limits::{MAX_CONNECTIONS, MAX_LATENCY, MAX_SEND_BANDWIDTH, MIN_SEND_BANDWIDTH};
+use crate::limits::{BURST_SECONDS, MAX_CONNECTIONS, MAX_LATENCY, MAX_MESSAGE_LIMIT, MAX_SEND_BANDWIDTH, MIN_SEND_BANDWIDTH};
 use crate::values::units::{UNLIMITED, bandwidth_limit, duration};
+use rumormill_node::proto::limits::{ADDRESSES_PER_GROUP, MAX_BOOK_ADDRESSES};
 use rumormill_node::proto::{self, Config};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -44,6 +45,19 @@ pub struct Relay {
     #[schemars(extend("x-default" = "unlimited, or 1 MiB/s for a single node with the public profile"))]
     #[schemars(schema_with = "bandwidth_limit", extend("minimum" = MIN_SEND_BANDWIDTH, "maximum" = MAX_SEND_BANDWIDTH))]
     pub peer_bandwidth: Option<u64>,
+    /// Unrequested messages, such as pings and announcements, that a peer may send per second. The rest are ignored, and each
+    /// second's worth of them costs the peer 5 points of reputation.
+    #[schemars(extend("x-default" = "1000"))]
+    #[schemars(range(min = 1, max = MAX_MESSAGE_LIMIT))]
+    pub message_rate: Option<u32>,
+    /// Unrequested messages that a peer may send at once.
+    #[schemars(extend("x-default" = "five times the message rate"))]
+    #[schemars(range(min = 1, max = MAX_MESSAGE_LIMIT))]
+    pub message_burst: Option<u32>,
+    /// How long a node remembers the transactions that it has seen, and which peers have them. It may forget them after half of this time.
+    #[schemars(extend("x-default" = "5m"))]
+    #[schemars(schema_with = "duration", extend("minimum" = 1, "maximum" = 3_600))]
+    pub seen_time: Option<Duration>,
 }
 
 impl Default for Relay {
@@ -56,6 +70,9 @@ impl Default for Relay {
             mesh: mesh as u32,
             bandwidth: None,
             peer_bandwidth: None,
+            message_rate: None,
+            message_burst: None,
+            seen_time: None,
         }
     }
 }
@@ -163,6 +180,14 @@ pub struct Discovery {
     #[schemars(extend("x-default" = "5s, or 5m with the public profile"))]
     #[schemars(schema_with = "duration", extend("minimum" = 0.01))]
     pub longest_retry: Option<Duration>,
+    /// Size of the address book. A fifth of it is reserved for addresses that have answered.
+    #[schemars(extend("x-default" = "10000"))]
+    #[schemars(range(min = 10, max = MAX_BOOK_ADDRESSES))]
+    pub max_addresses: Option<u32>,
+    /// The most addresses that it keeps from one /24 (IPv4) or /48 (IPv6). Loopback and private networks are exempt.
+    #[schemars(extend("x-default" = "10"))]
+    #[schemars(range(min = 1, max = ADDRESSES_PER_GROUP))]
+    pub max_per_subnet: Option<u32>,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -283,6 +308,19 @@ impl Tuning {
             set(target, time, |time| time);
         }
         set(&mut times.feeler, discovery.feeler_interval, Some);
+        self.apply_limits(&mut config.limits);
+    }
+
+    fn apply_limits(&self, limits: &mut proto::Limits) {
+        let Self { relay, discovery, .. } = self;
+        if let Some(rate) = relay.message_rate {
+            limits.message_rate = rate.into();
+            limits.message_burst = u64::from(rate) * BURST_SECONDS;
+        }
+        set(&mut limits.message_burst, relay.message_burst, u64::from);
+        set(&mut limits.seen_time, relay.seen_time, |time| time);
+        set(&mut limits.addresses, discovery.max_addresses, |count| count as usize);
+        set(&mut limits.addresses_per_subnet, discovery.max_per_subnet, |count| count as usize);
     }
 }
 
@@ -316,6 +354,17 @@ mod tests {
     }
 
     #[test]
+    fn limits_can_be_set_and_the_burst_follows_the_rate() {
+        let limits =
+            config("[relay]\nmessage_rate = 70\nseen_time = '9s'\n[discovery]\nmax_addresses = 30\nmax_per_subnet = 2").limits;
+        assert_eq!((limits.message_rate, limits.message_burst), (70, 350));
+        assert_eq!((limits.seen_time, limits.addresses, limits.addresses_per_subnet), (Duration::from_secs(9), 30, 2));
+
+        assert_eq!(config("[relay]\nmessage_rate = 70\nmessage_burst = 80").limits.message_burst, 80);
+        assert_eq!(config("[relay]\nmessage_rate = 1000").limits, config("").limits);
+    }
+
+    #[test]
     fn defaults_follow_the_values_that_are_set() {
         let second = Duration::from_secs(1);
         let changed = config("[timing]\nlongest_timeout = \"100ms\"\n[reputation]\ndisconnect_after = 60\nsecond_ban = \"5s\"\n");
@@ -338,6 +387,10 @@ mod tests {
         for (table, message) in [
             ("[sync]\nmode = \"fast\"", "unknown `mode` \"fast\""),
             ("[timing]\npings = \"1s\"", "unknown key `pings`"),
+            ("[relay]\nmessage_rate = 0", "`message_rate` is 0"),
+            ("[relay]\nmessage_burst = 10000001", "`message_burst` is 10"),
+            ("[discovery]\nmax_addresses = 100001", "`max_addresses` is 100"),
+            ("[discovery]\nmax_per_subnet = 257", "`max_per_subnet` is 257"),
             ("[reputation]\nban_after = 500", "`ban_after` is 500"),
             ("[reputation]\ndisconnect_after = 30\nban_after = 20", "`ban_after` is less than `disconnect_after`"),
             ("[reputation]\nfirst_ban = \"1h\"\nsecond_ban = \"1m\"", "`second_ban` is less than `first_ban`"),

@@ -30,13 +30,12 @@ pub(crate) use outcome::ConnectionEnd;
 use crate::chain::NodeId;
 use crate::proto::context::Context;
 use crate::proto::limits::{
-    ADDRESSES_PER_GROUP, ADDRESSES_PER_SOURCE, ADDRESSES_PER_SUBNET, BOOK_ADDRESSES, DATES_SAVED, DROPPED_ADDRESSES,
-    FORGOTTEN_ADDRESS, NEW_ADDRESSES, OWN_ADDRESSES, PREVIOUS_SOURCES, SEEN_STEP, STALE_NEW, STALE_TRIED, TRIED_ADDRESSES,
-    TRIED_CHALLENGES, TRIED_PER_GROUP,
+    ADDRESSES_PER_GROUP, ADDRESSES_PER_SOURCE, DATES_SAVED, DROPPED_ADDRESSES, FORGOTTEN_ADDRESS, OWN_ADDRESSES,
+    PREVIOUS_SOURCES, SEEN_STEP, STALE_NEW, STALE_TRIED, TRIED_CHALLENGES, TRIED_PER_GROUP,
 };
 use crate::proto::peer_data::Known;
 use crate::proto::scope::{self, GROUP, Prefix, SUBNET};
-use crate::proto::{AddressScope, Config, Time};
+use crate::proto::{AddressScope, Config, Limits, Time};
 use crate::small_map::SmallMap;
 use crate::small_set::SmallSet;
 use crate::store::AddressSource;
@@ -60,6 +59,7 @@ fn known(address: SocketAddr, entry: &AddressEntry) -> Option<Known> {
 
 pub(crate) struct AddressBook {
     scope: AddressScope,
+    limits: Limits,
     rng: ChaCha8Rng,
     entries: BTreeMap<SocketAddr, AddressEntry>,
     index: Index,
@@ -85,6 +85,7 @@ impl AddressBook {
         rng.set_stream(STREAM);
         let mut book = Self {
             scope: config.address_scope,
+            limits: config.limits,
             rng,
             entries: BTreeMap::new(),
             index: Index::default(),
@@ -145,7 +146,7 @@ impl AddressBook {
             return;
         }
         if !self.entries.contains_key(&address) {
-            if self.entries.len() >= BOOK_ADDRESSES {
+            if self.entries.len() >= self.limits.addresses {
                 self.drop_worst();
             }
             let order = self.rng.next_u64();
@@ -222,7 +223,7 @@ impl AddressBook {
     /// Adds a new entry if the limits allow it or a worse one can be removed. If `is_confirmed`, its node is known to be there.
     fn admit(&mut self, address: SocketAddr, entry: AddressEntry, is_confirmed: bool) -> bool {
         let (ip, has_limits) = (address.ip(), scope::group(address.ip()).is_some());
-        let limits = [(SUBNET, ADDRESSES_PER_SUBNET), (GROUP, ADDRESSES_PER_GROUP)];
+        let limits = [(SUBNET, self.limits.addresses_per_subnet), (GROUP, ADDRESSES_PER_GROUP)];
         let is_full = |(network, limit): &(Prefix, usize)| has_limits && self.in_network(ip, *network).count() >= *limit;
         let full_network = limits.into_iter().find(is_full);
         let evicted = full_network.and_then(|(network, _)| self.select_from_network(ip, network, &entry.origin, is_confirmed));
@@ -272,7 +273,7 @@ impl AddressBook {
         // Each round but the last returns an address to a smaller source.
         loop {
             let share = self.index.new.share(&entry.origin);
-            let full = self.index.new.len() >= NEW_ADDRESSES || self.entries.len() >= BOOK_ADDRESSES;
+            let full = self.index.new.len() >= self.limits.new_addresses() || self.entries.len() >= self.limits.addresses;
             let source = if share >= ADDRESSES_PER_SOURCE {
                 entry.origin.clone()
             } else if full {
@@ -433,10 +434,10 @@ impl AddressBook {
         let origin = self.index.new.shares().next().map_or(0, |(share, _)| share);
         let tried_group = self.index.tried.shares().find(|(_, group)| group.is_some()).map_or(0, |(share, _)| share);
         [
-            ("addresses", self.entries.len(), BOOK_ADDRESSES.max(self.index.bootstrap)),
-            ("addresses that were never reached", self.index.new.len(), NEW_ADDRESSES),
-            ("addresses that were reached", self.index.tried.len(), TRIED_ADDRESSES),
-            ("addresses of one subnet", self.largest_network(scope::subnet), ADDRESSES_PER_SUBNET),
+            ("addresses", self.entries.len(), self.limits.addresses.max(self.index.bootstrap)),
+            ("addresses that were never reached", self.index.new.len(), self.limits.new_addresses()),
+            ("addresses that were reached", self.index.tried.len(), self.limits.tried_addresses()),
+            ("addresses of one subnet", self.largest_network(scope::subnet), self.limits.addresses_per_subnet),
             ("addresses of one network group", self.largest_network(scope::group), ADDRESSES_PER_GROUP),
             ("addresses from one source", origin, ADDRESSES_PER_SOURCE),
             ("addresses of one network group that were reached", tried_group, TRIED_PER_GROUP),

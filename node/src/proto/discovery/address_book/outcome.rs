@@ -5,8 +5,8 @@ use super::{AddressBook, AddressEntry, Source};
 use crate::chain::NodeId;
 use crate::proto::context::Context;
 use crate::proto::limits::{
-    ADDRESSES_PER_SOURCE, DEAD_ADDRESS_PAUSE, DEAD_ADDRESS_SHARE, EVICTED_BACK_OFF, LEAST_ATTEMPTS, LEAST_QUALITY, NEW_ADDRESSES,
-    TRIED_ADDRESSES, TRIED_CHALLENGES, TRIED_PER_GROUP,
+    ADDRESSES_PER_SOURCE, DEAD_ADDRESS_PAUSE, DEAD_ADDRESS_SHARE, EVICTED_BACK_OFF, LEAST_ATTEMPTS, LEAST_QUALITY,
+    TRIED_CHALLENGES, TRIED_PER_GROUP,
 };
 use crate::proto::scope::{canonical, group};
 use crate::proto::{ConnectionId, Time};
@@ -62,7 +62,7 @@ impl AddressBook {
             None
         } else if area.is_some() && tried.share(&area) >= TRIED_PER_GROUP {
             Some(area)
-        } else if tried.len() >= TRIED_ADDRESSES {
+        } else if tried.len() >= self.limits.tried_addresses() {
             tried.largest().copied()
         } else {
             None
@@ -131,7 +131,7 @@ impl AddressBook {
             let origin = Source::Inbound.origin(address.ip(), self.node_at(address));
             if self.is_bootstrap(&address) {
                 // The user has added it as a bootstrap address meanwhile.
-            } else if self.index.new.len() < NEW_ADDRESSES && self.index.new.share(&origin) < ADDRESSES_PER_SOURCE {
+            } else if self.index.new.len() < self.limits.new_addresses() && self.index.new.share(&origin) < ADDRESSES_PER_SOURCE {
                 self.update(&address, |entry| (entry.tried, entry.origin) = (false, origin));
             } else {
                 self.remove(&address);

@@ -3,7 +3,7 @@
 use super::{AddressBook, AddressEntry};
 use crate::chain::NodeId;
 use crate::proto::Time;
-use crate::proto::limits::{ANCHORS, BOOK_ADDRESSES};
+use crate::proto::limits::{ANCHORS, MAX_BOOK_ADDRESSES};
 use crate::proto::scope::canonical;
 use crate::store::{AddressSource, SavedAddress, SavedAddresses};
 use rand::Rng;
@@ -30,7 +30,7 @@ impl AddressBook {
 
     /// Adds saved addresses under the same limits as others: another program may have written them.
     pub(crate) fn restore(&mut self, saved: &SavedAddresses, anchors: bool, now: Time) {
-        let kept = saved.addresses.iter().take(BOOK_ADDRESSES);
+        let kept = saved.addresses.iter().take(MAX_BOOK_ADDRESSES);
         // Tried ones first: they count against their source's limit only for a moment.
         for kept in kept.clone().filter(|kept| kept.tried).chain(kept.filter(|kept| !kept.tried)) {
             let address = canonical(kept.address);

@@ -1,5 +1,6 @@
 use super::*;
 use crate::proto::context::Context;
+use crate::proto::limits::{ADDRESSES_PER_SUBNET, NEW_ADDRESSES};
 use crate::proto::testing::context;
 use crate::proto::{ConnectionId, Discovery, Timing};
 use crate::store::AddressSource;
@@ -265,6 +266,33 @@ fn addresses_of_one_network_are_limited() {
     assert_eq!(group, ADDRESSES_PER_GROUP);
     assert!(subnet <= ADDRESSES_PER_SUBNET);
     assert_eq!(book.len(), 100 + ADDRESSES_PER_GROUP, "no other source lost an address");
+}
+
+#[test]
+fn size_and_limit_of_a_subnet_can_be_set() {
+    let mut config = Config::default();
+    config.limits.addresses = 20;
+    config.limits.addresses_per_subnet = 2;
+    let mut small = AddressBook::new(&config, 1, NOW);
+    let learned = (1..=3).filter(|n| small.learn(&origin(1), public(*n), None, NOW, NOW)).count();
+    assert_eq!(learned, 2);
+
+    let mut large = book(&[], AddressScope::Any);
+    for n in 1..=50 {
+        large.learn(&origin(n), apart(n), Some(id(n)), NOW, NOW);
+    }
+    for n in 48..=50 {
+        reach(&mut large, apart(n), NOW);
+    }
+    small.restore(&large.to_saved(Vec::new()), false, NOW);
+    assert_eq!((small.index.new.len(), small.tried()), (16, 3), "a smaller book keeps the addresses that have answered");
+
+    for n in 100..110 {
+        small.note_inbound(apart(n), id(n), NOW + HOUR);
+        small.answered(apart(n), NOW + HOUR);
+        bounds_hold(&small);
+    }
+    assert_eq!(small.tried(), 4);
 }
 
 #[test]
