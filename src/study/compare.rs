@@ -114,7 +114,7 @@ pub(crate) type Format = fn(f64) -> String;
 /// Whether a figure's row belongs to the last one before it that does not, and is indented below it.
 const fn is_detail(figure: Figure) -> bool {
     use Figure::{
-        Blocks, BytesSent, Deliveries, DoubleSpendAttempts, Duplicates, LowestHeight, MessagesSent, PunchAttempts,
+        Blocks, BytesSent, Deliveries, DoubleSpendAttempts, Duplicates, FirstBan, LowestHeight, MessagesSent, PunchAttempts,
         ReachableShare, Reorgs, Transactions,
     };
     !matches!(
@@ -130,6 +130,7 @@ const fn is_detail(figure: Figure) -> bool {
             | Duplicates
             | ReachableShare
             | PunchAttempts
+            | FirstBan
     )
 }
 
@@ -168,6 +169,7 @@ const fn title(figure: Figure) -> &'static str {
         Figure::ReachableShare => "reachable nodes",
         Figure::PunchAttempts => "attempts at hole punching",
         Figure::PunchRate => "  success rate",
+        Figure::FirstBan => "first ban of an adversary",
     }
 }
 

@@ -487,7 +487,7 @@ fn read_setting(preset: &str, set: &[String], vary: &[Vary], values: Vec<String>
     Ok(Setting { values, preset })
 }
 
-/// Empty figures. Those about double spends, fees and routers are columns only where a run can have them, so that other files keep the
+/// Empty figures. Those about double spends, fees, routers and bans are columns only where a run can have them, so that other files keep the
 /// columns of earlier releases.
 fn possible_figures(preset: &Preset, vary: &[Vary]) -> Figures {
     let faults =
@@ -500,6 +500,7 @@ fn possible_figures(preset: &Preset, vary: &[Vary]) -> Figures {
         double_spend: has_attack.then(Default::default),
         wait: has_fees.then(Default::default),
         nat: has_routers.then(Default::default),
+        bans: (!preset.adversaries.is_empty()).then(Default::default),
         ..Figures::default()
     }
 }

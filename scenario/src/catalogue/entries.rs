@@ -147,6 +147,9 @@ macro_rules! entries {
                 Some(eclipsed.count() as u64)
             };
 
+            /// How long after the start an honest node first banned one of them.
+            FirstBan: Time = |run| run.facts.first_ban;
+
             /// The double spends that have ended.
             Attempts: Count = |run| Some(run.facts.double_spends.attempts);
 

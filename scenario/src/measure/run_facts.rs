@@ -156,6 +156,8 @@ pub struct RunFacts {
     pub(crate) own_payments: OwnPayments,
     /// That of the last block in the first stream.
     pub(crate) difficulty: Option<u64>,
+    /// When an honest node first banned an adversary.
+    pub(crate) first_ban: Option<Duration>,
 }
 
 impl RunFacts {
@@ -382,6 +384,16 @@ impl RunFacts {
         (0..).zip(&self.nodes).filter(|(index, _)| self.is_honest(*index))
     }
 
+    pub(crate) fn has_adversaries(&self) -> bool {
+        self.adversaries.contains(&true)
+    }
+
+    fn note_ban(&mut self, peer: &NodeId, at: Time) {
+        if self.index(peer).is_some_and(|node| !self.is_honest(node)) {
+            self.first_ban.get_or_insert(at.since(self.start));
+        }
+    }
+
     /// Processes an event. Returns the traffic that it reports.
     pub(super) fn on_event(&mut self, event: &NodeEvent) -> Traffic {
         if self.tallies.count(event) {
@@ -427,6 +439,7 @@ impl RunFacts {
                 let block = FinalBlock { id: *id, height: *height, node: index, at: event.at.since(self.start) };
                 self.verdicts.on_final(block, &self.miners);
             }
+            Event::Banned { peer, .. } if is_honest => self.note_ban(peer, event.at),
             Event::MiningChanged { tries_per_second } => node.tries = tries_per_second.unwrap_or(0),
             Event::Payment { .. } | Event::DoubleSpend { .. } => {
                 self.double_spends.on_event(&event.event);

@@ -2,7 +2,7 @@
 
 use super::sequence::last_moments;
 use super::{
-    ArrivalTimes, COMMIT, DoubleSpendTotals, ExpectationResult, FaultPeriod, FeeTimes, Figures, Heading, LinkTimes,
+    ArrivalTimes, BanTimes, COMMIT, DoubleSpendTotals, ExpectationResult, FaultPeriod, FeeTimes, Figures, Heading, LinkTimes,
     MessageTotals, MinerTotals, PropagationTimes, Report, RoundTripTimes, RunReport, TraversalTotals, VerdictCounts,
     WaitingTimes, load_limits,
 };
@@ -142,6 +142,7 @@ fn figures(facts: &RunFacts) -> Figures {
         }),
         values: facts.values.totals().map(|(name, totals, _)| (name.to_owned(), totals)).collect(),
         events: events.map(|(kind, count)| (kind.to_owned(), count)).collect(),
+        bans: facts.has_adversaries().then(|| BanTimes { first_us: whole(Figure::FirstBan) }),
     }
 }
 

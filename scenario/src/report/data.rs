@@ -154,6 +154,9 @@ pub struct Figures {
     pub values: BTreeMap<String, ValueTotals>,
     /// The number of events of each kind that occurred.
     pub events: BTreeMap<String, u64>,
+    /// Only in a run with adversaries.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub bans: Option<BanTimes>,
 }
 
 impl Figures {
@@ -170,6 +173,7 @@ impl Figures {
             Figure::ReachableShare => return self.nat?.reachable_share,
             Figure::PunchRate => return self.nat?.punch_rate,
             Figure::PunchAttempts => Some(self.nat?.punch_attempts),
+            Figure::FirstBan => self.bans?.first_us,
             Figure::Blocks => self.blocks.count,
             Figure::ChainGrowth => self.chain_growth,
             Figure::StaleBlocks => self.stale,
@@ -218,6 +222,14 @@ pub struct TraversalTotals {
     pub punch_attempts: u64,
     pub punch_successes: u64,
     pub punch_rate: Option<f64>,
+}
+
+/// How long the adversaries lasted.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct BanTimes {
+    /// From the start of the run until an honest node first banned one of them, if any did.
+    pub first_us: Option<u64>,
 }
 
 /// Attempts to spend coins twice.

@@ -25,8 +25,9 @@ pub use arrivals_csv::ARRIVAL_COLUMNS;
 pub use collect::{preset_hash, preset_hash_of_0_1_0};
 pub use csv_columns::sort_columns;
 pub use data::{
-    ArrivalTimes, DoubleSpendTotals, ExpectationResult, FaultPeriod, FeeTimes, Figures, Heading, LinkTimes, MessageTotals,
-    MinerTotals, PropagationTimes, RankedMember, RoundTripTimes, RunReport, TraversalTotals, VerdictCounts, WaitingTimes,
+    ArrivalTimes, BanTimes, DoubleSpendTotals, ExpectationResult, FaultPeriod, FeeTimes, Figures, Heading, LinkTimes,
+    MessageTotals, MinerTotals, PropagationTimes, RankedMember, RoundTripTimes, RunReport, TraversalTotals, VerdictCounts,
+    WaitingTimes,
 };
 pub use dot::to_dot;
 pub(crate) use html::html_page;

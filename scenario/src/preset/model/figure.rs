@@ -59,6 +59,8 @@ pub enum Figure {
     PunchAttempts,
     /// The share of them that succeeded.
     PunchRate,
+    /// The time until an honest node first banned an adversary.
+    FirstBan,
 }
 
 impl Figure {
@@ -92,6 +94,7 @@ impl Figure {
             Self::ReachableShare => Measure::Reachable,
             Self::PunchAttempts => Measure::PunchAttempts,
             Self::PunchRate => Measure::PunchRate,
+            Self::FirstBan => Measure::FirstBan,
         }
     }
 
