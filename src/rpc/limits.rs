@@ -45,5 +45,8 @@ pub const SEARCHED_BLOCKS: u64 = 1_000;
 pub const MINED_BLOCKS: u32 = rumormill_scenario::limits::MAX_MINED_BLOCKS;
 /// How long a call waits for each block that it mines.
 pub const MINING_TIMEOUT: Duration = Duration::from_secs(30);
+/// Seconds that a call can wait for receipts. `rumormill rpc` gives up on any answer after 60.
+#[cfg(feature = "rpc")]
+pub(super) const DELIVERY_TIMEOUT: std::ops::RangeInclusive<f64> = 0.1..=50.0;
 /// The fewest hexadecimal digits that name an account or a payment: those that the dashboard shows.
 pub const SHORT_ID_DIGITS: usize = 8;

@@ -54,6 +54,7 @@ const LEFT_OUT: &[&str] = &[
     "events_agreed",
     "events_protocol_failed",
     "events_peer_tip",
+    "events_delivery",
 ];
 
 /// The version in new rows.

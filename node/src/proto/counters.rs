@@ -109,7 +109,8 @@ impl MessageCounts {
             match self.custom.binary_search_by(order) {
                 Ok(index) => return &mut self.custom[index].2,
                 Err(index) if self.custom.len() < CUSTOM_KINDS => {
-                    let counts = KindCount { kind: Cow::Owned(format!("{protocol} {kind}")), ..KindCount::default() };
+                    let name = if protocol.is_empty() { message.kind().name() } else { protocol };
+                    let counts = KindCount { kind: Cow::Owned(format!("{name} {kind}")), ..KindCount::default() };
                     self.custom.insert(index, (protocol.clone(), kind.clone(), counts));
                     return &mut self.custom[index].2;
                 }

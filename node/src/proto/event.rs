@@ -629,6 +629,15 @@ pub enum Event {
         /// The requests that the peer has answered in time, and all that it has answered or missed.
         requests: (u64, u64),
     },
+    /// The receipt for a [`Command::Deliver`](super::Command::Deliver) has arrived, or the node has stopped waiting for it.
+    Delivery {
+        /// The number in the command.
+        request: u64,
+        /// The receiver.
+        peer: NodeId,
+        /// What became of the message.
+        result: super::DeliveryResult,
+    },
 }
 
 fn is_zero<T: Default + PartialEq>(value: &T) -> bool {

@@ -144,6 +144,13 @@ pub enum Command {
     RequestBlock(Option<BlockId>),
     /// See [`ProtocolContext::fetch_block`](super::ProtocolContext::fetch_block).
     FetchBlock(BlockId),
+    /// Sends a message to a peer, and again until the peer confirms it. The peer gets it at most once.
+    Deliver {
+        /// Any number, which [`Event::Delivery`] repeats together with the result.
+        request: u64,
+        /// The message.
+        delivery: Box<super::Delivery>,
+    },
 }
 
 /// The parameters of an attempt to spend coins twice.

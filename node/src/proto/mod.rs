@@ -62,8 +62,8 @@ pub use io::{Admission, CloseReason, Command, DoubleSpend, EventFilter, EventSin
 pub use outbox::{Chunk, Outbox, OutboxFull, OutboxStats, Pacer, shortened};
 pub use peers::reputation::decayed;
 pub use protocols::{
-    ChainReorg, MessageCause, MessageContent, MessageLoss, MessageStep, Protocol, ProtocolContext, ProtocolFactories, Situation,
-    StorageError,
+    ChainReorg, Delivery, DeliveryResult, MessageCause, MessageContent, MessageLoss, MessageStep, Protocol, ProtocolContext,
+    ProtocolFactories, Situation, StorageError,
 };
 pub use readings::{
     BookEntry, Condition, Counters, DialState, Failure, KindCount, KindTraffic, NamedCount, Obstacle, PeerCondition, PeerTraffic,

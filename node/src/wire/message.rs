@@ -460,7 +460,7 @@ messages! {
     Custom {
         /// Number of the [`Receipt`](Message::Receipt) that the receiver sends; 0 for none.
         receipt: u64,
-        /// The receiving protocol.
+        /// The receiving protocol; empty if the node itself only confirms the message.
         protocol: String,
         /// Name of the message within its protocol.
         kind: String,

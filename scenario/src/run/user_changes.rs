@@ -128,7 +128,7 @@ impl ScenarioRunner<'_> {
                 }
                 return Err(PEERS);
             }
-            Command::Publish { .. } | Command::Send { .. } => return Err("single messages"),
+            Command::Publish { .. } | Command::Send { .. } | Command::Deliver { .. } => return Err("single messages"),
             Command::PauseSync(_) => return Err("the pauses of a synchronization"),
             _ => return Err(PEERS),
         }

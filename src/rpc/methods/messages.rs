@@ -101,7 +101,7 @@ async fn messages(call: Call<Selection>) -> Result<Vec<CapturedEntry>, RpcError>
 }
 
 /// A peer by anything that the dashboard or `net_peers` calls it.
-fn find_peer(snapshot: &Snapshot, node: &Node, text: &str) -> Result<Remote, RpcError> {
+pub(super) fn find_peer(snapshot: &Snapshot, node: &Node, text: &str) -> Result<Remote, RpcError> {
     let connected = node.peers.iter().map(|peer| (&peer.id, &peer.name, Some(&peer.address)));
     let absent = node.absent_peers.iter().map(|peer| (peer.id.as_ref().unwrap_or(&peer.address), &peer.name, None));
     let banned = node.bans.iter().map(|ban| (&ban.id, &ban.name, None));

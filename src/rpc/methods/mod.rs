@@ -13,6 +13,7 @@ mod nonces;
 pub(super) mod overview;
 pub(super) mod payments;
 mod positions;
+mod sending;
 
 pub(crate) use events::SUBSCRIBE;
 pub(super) use events::{Feed, UNSUBSCRIBE};
@@ -379,6 +380,7 @@ fn methods() -> (SmallMap<&'static str, RegisteredMethod>, Value) {
     node::add(&mut registry);
     overview::add(&mut registry);
     net::add(&mut registry);
+    sending::add(&mut registry);
     messages::add(&mut registry);
     chain::add(&mut registry);
     payments::add(&mut registry);

@@ -1,14 +1,13 @@
-//! `net_`: peers, bans, addresses and messages.
+//! `net_`: peers, bans and addresses.
 
 use super::Access::{Read, Write};
 use super::overview::Counter;
 use super::{Call, NoParameters, Registry, RpcError};
 use crate::rpc::examples;
 use crate::rpc::limits::ENTRIES;
-use rumormill_node::chain::{NodeId, decode_hex};
+use rumormill_node::chain::NodeId;
 use rumormill_node::proto::{BookEntry, Command, DialState, HostPeer, canonical};
 use rumormill_node::shared_sort::SharedSort;
-use rumormill_node::wire::limits::MAX_DATA;
 use rumormill_scenario::state::model::{
     Ban, KindTraffic, KnownAddress, Peer, PeerTrouble, ReputationCause, ReputationChange, ReputationTerm,
 };
@@ -31,8 +30,6 @@ pub(super) fn add(methods: &mut Registry) {
     methods.add_direct("net_disconnect", Write, "Closes the connections with a peer. It may connect again.", disconnect);
     methods.add_direct("net_ban", Write, "Bans a peer or an IP address.", ban);
     methods.add_direct("net_unban", Write, "Ends the ban of a peer or an IP address.", unban);
-    methods.add_direct("net_publish", Write, "Publishes a message to all nodes that run a protocol.", publish);
-    methods.add_direct("net_send", Write, "Sends a message of a protocol to a connected peer.", send);
 }
 
 /// A connection with a peer.
@@ -435,68 +432,5 @@ async fn unban(call: Call<EndedBan>) -> Result<bool, RpcError> {
         PeerOrIp::Ip(address) => Command::UnbanAddress(address),
     })
     .await?;
-    Ok(true)
-}
-
-#[derive(Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
-struct Publication {
-    /// The name of the protocol.
-    #[schemars(extend("examples" = ["chat"]))]
-    protocol: String,
-    /// The name of the message within the protocol.
-    #[schemars(extend("examples" = ["line"]))]
-    kind: String,
-    /// Text, or `0x` and hexadecimal digits.
-    #[schemars(extend("examples" = ["hello all"]))]
-    data: String,
-}
-
-#[derive(Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
-struct DirectMessage {
-    /// The id of a connected peer, 64 hexadecimal digits.
-    #[schemars(with = "String", extend("examples" = [examples::ID]))]
-    peer: NodeId,
-    /// The name of the protocol.
-    #[schemars(extend("examples" = ["chat"]))]
-    protocol: String,
-    /// The name of the message within the protocol.
-    #[schemars(extend("examples" = ["line"]))]
-    kind: String,
-    /// Text, or `0x` and hexadecimal digits.
-    #[schemars(extend("examples" = ["hello"]))]
-    data: String,
-}
-
-/// The bytes that a text stands for.
-fn decode(text: &str) -> Result<Vec<u8>, RpcError> {
-    let data = match text.strip_prefix("0x") {
-        Some(digits) => {
-            let mut data = vec![0; digits.len() / 2];
-            let decoded = decode_hex(digits, &mut data).map(|()| data);
-            decoded.ok_or_else(|| RpcError::Parameters("data: expected pairs of hexadecimal digits after 0x".to_owned()))?
-        }
-        None => text.into(),
-    };
-    if data.len() > MAX_DATA {
-        return Err(RpcError::Parameters(format!("data has {} bytes, the limit is {MAX_DATA}", data.len())));
-    }
-    Ok(data)
-}
-
-async fn publish(call: Call<Publication>) -> Result<bool, RpcError> {
-    let Publication { protocol, kind, data } = &call.parameters;
-    call.execute(Command::Publish { topic: protocol.clone(), kind: kind.clone(), data: decode(data)? }).await?;
-    Ok(true)
-}
-
-async fn send(call: Call<DirectMessage>) -> Result<bool, RpcError> {
-    let client = call.client()?;
-    let DirectMessage { peer, protocol, kind, data } = &call.parameters;
-    if !client.peers().await?.contains(peer) {
-        return Err(RpcError::Rejected(format!("{} is not connected", peer.short())));
-    }
-    call.execute(Command::Send { to: *peer, protocol: protocol.clone(), kind: kind.clone(), data: decode(data)? }).await?;
     Ok(true)
 }

@@ -15,6 +15,7 @@ use tokio::net::TcpStream;
 
 mod mining;
 mod protocol;
+mod sending;
 
 const TIMEOUT: Duration = Duration::from_secs(60);
 

@@ -29,13 +29,13 @@ use crate::capture::{Entry, Query};
 use crate::chain::{Block, BlockId, ChainId, TxId};
 use crate::link::Packets;
 use crate::proto::{
-    CloseReason, Command, ConnectionId, Direction, DisconnectReason, Event, Failure, Input, NatTraversal, NodeBehavior,
-    OutboxStats, Output, Priority, State, Time, Timing, shortened,
+    CloseReason, Command, ConnectionId, Delivery, DeliveryResult, Direction, DisconnectReason, Event, Failure, Input,
+    NatTraversal, NodeBehavior, OutboxStats, Output, Priority, State, Time, Timing, shortened,
 };
 use crate::shared_sort::SharedSort;
 use crate::util::LogThrottle;
 use crate::wire::{Message, compress, encode};
-use replies::{BlockCaller, MiningReply};
+use replies::{BlockCaller, DeliveryCallers, MiningReply};
 use std::cell::LazyCell;
 use std::collections::{HashMap, VecDeque};
 use std::net::SocketAddr;
@@ -59,6 +59,7 @@ pub(super) enum Request {
     /// Holds [`Command::Submit`] with the transaction's id, or a command with which the node signs one.
     Submit(Command, Option<TxId>, SubmitReply),
     Captured(Query, oneshot::Sender<Option<Vec<Entry>>>),
+    Deliver(Box<Delivery>, oneshot::Sender<DeliveryResult>),
 }
 
 pub(super) type SubmitReply = oneshot::Sender<Result<TxId, RequestError>>;
@@ -144,6 +145,7 @@ pub(super) struct Driver {
     accepted: Vec<(TxId, SubmitReply)>,
     /// In the order of their requests.
     block_callers: VecDeque<BlockCaller>,
+    delivery_callers: DeliveryCallers,
     /// Limits warnings about nodes with another transport, which any host can cause.
     mismatch_warnings: LogThrottle,
     outputs: Vec<Output>,
@@ -179,6 +181,7 @@ impl Driver {
             submissions: Vec::new(),
             accepted: Vec::new(),
             block_callers: VecDeque::new(),
+            delivery_callers: DeliveryCallers::default(),
             mismatch_warnings: LogThrottle::default(),
             outputs: Vec::new(),
             timer: Box::pin(sleep_until(Instant::now())),
@@ -317,6 +320,10 @@ impl Driver {
             Request::Command(command) => self.handle(Input::Command(command)),
             Request::AddBlock(block) => self.handle(Input::Submitted(block)),
             Request::MineBlock(reply) => self.request_block(reply),
+            Request::Deliver(delivery, reply) => {
+                let request = self.delivery_callers.add(reply);
+                self.handle(Input::Command(Command::Deliver { request, delivery }));
+            }
             Request::ConfirmStored(reply) => self.confirm_stored(Box::new(move |is_stored| {
                 // The caller may have given up.
                 let _ = reply.send(is_stored);
@@ -522,6 +529,9 @@ impl Driver {
                 // The caller may have given up.
                 Err(error) => drop(reply.send(Err(error.into()))),
             }
+        }
+        if let Event::Delivery { request, result, .. } = event {
+            self.delivery_callers.answer(request, result);
         }
         if let Some(capture) = &self.shared.capture {
             capture.on_event(self.now, &event);

@@ -1,11 +1,12 @@
-//! Answers the requests that have to wait for the miner or the store.
+//! Answers the requests that have to wait for the miner, the store or a peer.
 
 use super::Driver;
 use crate::chain::limits::MAX_FUTURE_MS;
 use crate::chain::{BlockId, SealKind};
 use crate::net::MiningError;
 use crate::net::store_thread::StoreRequest;
-use crate::proto::{Command, Input};
+use crate::proto::{Command, DeliveryResult, Input};
+use crate::small_map::SmallMap;
 use tokio::sync::oneshot;
 
 pub(in crate::net) type MiningReply = oneshot::Sender<Result<BlockId, MiningError>>;
@@ -15,6 +16,30 @@ pub(super) struct BlockCaller {
     /// The number that the state machine has given the request.
     request: u64,
     reply: MiningReply,
+}
+
+/// Those who wait for receipts, by the numbers of their requests.
+#[derive(Default)]
+pub(super) struct DeliveryCallers {
+    replies: SmallMap<u64, oneshot::Sender<DeliveryResult>>,
+    count: u64,
+}
+
+impl DeliveryCallers {
+    /// Returns the number for the caller's request. These count down, away from those that a program picks for its own commands.
+    pub(super) fn add(&mut self, reply: oneshot::Sender<DeliveryResult>) -> u64 {
+        let request = u64::MAX - self.count;
+        self.count += 1;
+        self.replies.insert(request, reply);
+        request
+    }
+
+    pub(super) fn answer(&mut self, request: u64, result: DeliveryResult) {
+        if let Some(reply) = self.replies.remove(&request) {
+            // The caller may have given up.
+            let _ = reply.send(result);
+        }
+    }
 }
 
 impl Driver {

@@ -15,7 +15,7 @@ use super::tap::SharedCapture;
 use crate::capture::{Entry, Query};
 use crate::chain::{Account, AccountId, Block, BlockId, ChainSpec, NodeId, Tip, Transaction, TxId};
 use crate::link::LinkConditions;
-use crate::proto::{Command, Event, EventSink, NodeEvent, State, SubmitError, Time};
+use crate::proto::{Command, Delivery, DeliveryResult, Event, EventSink, NodeEvent, State, SubmitError, Time};
 use std::net::SocketAddr;
 use std::ops::Deref;
 use std::sync::Arc;
@@ -335,6 +335,11 @@ impl NodeClient {
     /// [`MAX_DATA`](crate::wire::limits::MAX_DATA) bytes; longer messages are not sent, and the node warns.
     pub fn publish(&self, topic: impl Into<String>, kind: impl Into<String>, data: impl Into<Vec<u8>>) {
         self.command(Command::Publish { topic: topic.into(), kind: kind.into(), data: data.into() });
+    }
+
+    /// Sends a message to a peer, and waits until the peer confirms it or the time is up.
+    pub async fn deliver(&self, delivery: Delivery) -> Result<DeliveryResult, RequestError> {
+        self.request(|reply| Request::Deliver(Box::new(delivery), reply)).await
     }
 
     /// Sends a command without waiting. Does nothing if the node has stopped.

@@ -8,7 +8,7 @@ use tokio::sync::mpsc;
 
 /// Gives other threads [`NodeClient`]s for the nodes of a simulation. The thread that runs it answers them between its steps.
 ///
-/// Such clients have no events, add no blocks, and wait for neither the miner nor the store. Their queries have no effect on the run.
+/// Such clients have no events, add no blocks, and wait for no miner, store or receipt. Their queries have no effect on the run.
 pub struct SimulatedClients {
     sender: mpsc::UnboundedSender<(usize, Request)>,
     requests: mpsc::UnboundedReceiver<(usize, Request)>,
@@ -48,7 +48,11 @@ impl SimulatedClients {
                     let now = simulation.now();
                     drop(reply.send(simulation.capture(index).map(|capture| capture.read(now, query))));
                 }
-                Request::Subscribe(_) | Request::AddBlock(_) | Request::MineBlock(_) | Request::ConfirmStored(_) => {}
+                Request::Subscribe(_)
+                | Request::AddBlock(_)
+                | Request::MineBlock(_)
+                | Request::ConfirmStored(_)
+                | Request::Deliver(..) => {}
             }
         }
     }

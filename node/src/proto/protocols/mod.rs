@@ -14,6 +14,7 @@ mod stable;
 mod trace;
 
 pub use chain::ChainReorg;
+pub use receipts::{Delivery, DeliveryResult};
 pub use situation::Situation;
 pub use stable::StorageError;
 pub use trace::{MessageCause, MessageContent, MessageLoss, MessageStep};
@@ -22,13 +23,14 @@ use super::context::Context;
 use super::limits::{HELD_MESSAGES, OWN_MESSAGE_DELAY};
 use super::peers::Peers;
 use super::timers::Timer;
-use super::{BehaviorWrapper, Command, ConnectionId, HostPeer, Output, ProtocolValue, Refusal, State, Time};
+use super::{BehaviorWrapper, Command, ConnectionId, Event, HostPeer, Output, ProtocolValue, Refusal, State, Time};
 use crate::chain::{BlockId, Hash256, Ledger, NodeId, PaymentStatus, Transfer, TxId};
 use crate::wire::Message;
+use crate::wire::limits::MAX_TEXT;
 use bytes::Bytes;
 use publish::PublishRelay;
 use rand::Rng;
-use receipts::Receipts;
+use receipts::{Receipts, Settled, Waiter};
 use stable::StableStorage;
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
@@ -247,9 +249,8 @@ impl ProtocolContext<'_> {
     pub fn deliver(&mut self, to: NodeId, kind: &str, data: impl Into<Bytes>) -> Option<u64> {
         let data = Some(data.into()).filter(|data| publish::fits(kind, data) && self.receipts.have_room())?;
         self.trace_sent(to, kind, &data);
-        let (protocol, kind) = (self.protocol.to_owned(), kind.to_owned());
-        let create = |receipt| Message::Custom { receipt, protocol, kind, data };
-        Some(self.receipts.send(self.cx, self.peers, self.relay, (self.index, to), create))
+        let delivery = Delivery::new(to, self.protocol, kind, data);
+        Some(self.receipts.send(self.cx, self.peers, self.relay, Waiter::Protocol(self.index), delivery))
     }
 
     /// Sends a message to all other nodes that run this protocol. Nodes that do not run it pass it on. Returns false if the data
@@ -375,8 +376,26 @@ impl Protocols {
 
     /// A receipt is missing.
     pub(super) fn on_receipt_timer(&mut self, cx: &mut Context, peers: &mut Peers, ledger: &Ledger, number: u64) {
-        if let Some(index) = self.receipts.retry(cx, peers, &self.relay, number) {
-            self.call(cx, peers, ledger, |other, _| other == index, |protocol, cx| protocol.on_delivery(cx, number, false));
+        if let Some(settled) = self.receipts.retry(cx, peers, &self.relay, number) {
+            self.report_delivery(cx, peers, ledger, &settled);
+        }
+    }
+
+    /// Tells whoever has sent a message what became of it.
+    fn report_delivery(&mut self, cx: &mut Context, peers: &mut Peers, ledger: &Ledger, settled: &Settled) {
+        let &Settled { waiter, number, to, result } = settled;
+        let is_delivered = result.confirmed_after.is_some();
+        match waiter {
+            Waiter::Protocol(index) => {
+                self.call(
+                    cx,
+                    peers,
+                    ledger,
+                    |other, _| other == index,
+                    |protocol, cx| protocol.on_delivery(cx, number, is_delivered),
+                );
+            }
+            Waiter::Request(request) => cx.event(Event::Delivery { request, peer: to, result }),
         }
     }
 
@@ -398,12 +417,32 @@ impl Protocols {
         }
     }
 
+    /// The same with a receipt. [`Event::Delivery`] always follows.
+    pub(super) fn deliver(&mut self, cx: &mut Context, peers: &mut Peers, request: u64, delivery: Delivery) {
+        let obstacle = if !publish::fits(&delivery.kind, &delivery.data) || delivery.protocol.len() > MAX_TEXT {
+            "it is too long"
+        } else if !self.receipts.have_room() {
+            "too many others are waiting for their receipts"
+        } else {
+            self.receipts.send(cx, peers, &self.relay, Waiter::Request(request), delivery);
+            return;
+        };
+
+        cx.warn(format!("a message to {} was not sent: {obstacle}", delivery.to.short()));
+        cx.event(Event::Delivery { request, peer: delivery.to, result: DeliveryResult::default() });
+    }
+
     /// Publishes a message at the request of a user.
     pub(super) fn publish(&mut self, cx: &mut Context, peers: &mut Peers, topic: String, kind: String, data: Bytes) {
         match publish::nonce(cx, &topic, &kind, &data) {
             Some(nonce) => self.relay.publish(cx, peers, nonce, (topic, kind), data),
             None => cx.warn("a message is too long to be published".to_owned()),
         }
+    }
+
+    /// Whether a message for this protocol is delivered, and so confirmed. One without a protocol is for the node itself.
+    fn accepts(&self, name: &str) -> bool {
+        name.is_empty() || self.list.iter().any(|protocol| protocol.name() == name)
     }
 
     /// Handles a message of custom protocols or of their relay.
@@ -417,8 +456,7 @@ impl Protocols {
     ) {
         let Some(from) = self.relay.check_rate(cx, peers, connection) else { return };
         match message {
-            // Without the protocol, there is no receipt.
-            Message::Custom { receipt, protocol, kind, data } if self.list.iter().any(|other| other.name() == protocol) => {
+            Message::Custom { receipt, protocol, kind, data } if self.accepts(protocol) => {
                 if *receipt == 0 || self.receipts.is_new(from, *receipt) {
                     let is_receiver = |_, other: &dyn Protocol| other.name() == protocol;
                     self.call(cx, peers, ledger, is_receiver, |protocol, cx| {
@@ -430,16 +468,9 @@ impl Protocols {
                 }
             }
             Message::Receipt { number } => {
-                if let Some((index, since)) = self.receipts.on_receipt(&from, *number) {
-                    peers.note_receipt(connection, cx.now.since(since));
-                    self.call(
-                        cx,
-                        peers,
-                        ledger,
-                        |other, _| other == index,
-                        |protocol, cx| protocol.on_delivery(cx, *number, true),
-                    );
-                }
+                let Some(settled) = self.receipts.on_receipt(&from, *number, cx.now) else { return };
+                peers.note_receipt(connection, settled.result.confirmed_after.unwrap_or_default());
+                self.report_delivery(cx, peers, ledger, &settled);
             }
             Message::Publish { origin, nonce, topic, kind, data } if self.relay.on_published(cx, peers, connection, message) => {
                 let is_receiver = |_, other: &dyn Protocol| other.name() == topic;

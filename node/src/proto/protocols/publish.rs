@@ -76,7 +76,7 @@ impl Default for PublishRelay {
 }
 
 /// Whether a message can have this name and data.
-pub(super) fn fits(kind: &str, data: &Bytes) -> bool {
+pub(super) fn fits(kind: &str, data: &[u8]) -> bool {
     kind.len() <= MAX_TEXT && data.len() <= MAX_DATA
 }
 

@@ -10,16 +10,72 @@ use crate::proto::timers::Timer;
 use crate::small_map::SmallMap;
 use crate::util::RecentMap;
 use crate::wire::Message;
+use bytes::Bytes;
 use rand::Rng;
+use serde::{Deserialize, Serialize};
+use std::time::Duration;
+
+/// A message that a peer should confirm; see [`Command::Deliver`](crate::proto::Command::Deliver).
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Delivery {
+    /// The peer. If it isn't connected, it still gets the message if it connects in time.
+    pub to: NodeId,
+    /// The name of the protocol. A peer that doesn't run it sends no receipt. With an empty name, the peer's node only confirms the
+    /// message.
+    pub protocol: String,
+    /// The name of the message within the protocol.
+    pub kind: String,
+    /// At most [`MAX_DATA`](crate::wire::limits::MAX_DATA) bytes.
+    pub data: Vec<u8>,
+    /// How long to wait for the receipt. The message is sent up to three times, at equal intervals.
+    pub timeout: Duration,
+}
+
+impl Delivery {
+    /// A message with the usual timeout of 9 s.
+    pub fn new(to: NodeId, protocol: impl Into<String>, kind: impl Into<String>, data: impl Into<Vec<u8>>) -> Self {
+        Self { to, protocol: protocol.into(), kind: kind.into(), data: data.into(), timeout: RECEIPT_TIMEOUT * RECEIPT_TRIES }
+    }
+}
+
+/// What became of a [`Delivery`].
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct DeliveryResult {
+    /// How often the message was sent. A try doesn't count while the peer isn't connected.
+    pub sent: u32,
+    /// The time from the first try to the receipt, or `None` if none arrived. The peer may then still have received the message.
+    pub confirmed_after: Option<Duration>,
+}
+
+/// Who waits for a receipt.
+#[derive(Clone, Copy)]
+pub(super) enum Waiter {
+    /// The protocol at this position.
+    Protocol(usize),
+    /// The user's request with this number.
+    Request(u64),
+}
+
+/// A message whose receipt has arrived, or is no longer expected.
+pub(super) struct Settled {
+    pub(super) waiter: Waiter,
+    pub(super) number: u64,
+    pub(super) to: NodeId,
+    pub(super) result: DeliveryResult,
+}
 
 /// A message without a receipt so far.
 struct Pending {
-    /// Position of the protocol that sent it.
-    protocol: usize,
+    waiter: Waiter,
     to: NodeId,
     message: Message,
     since: Time,
+    /// The time for a receipt after each try.
+    patience: Duration,
     tries: u32,
+    sent: u32,
 }
 
 pub(super) struct Receipts {
@@ -40,40 +96,51 @@ impl Receipts {
         self.pending.len() < UNCONFIRMED_MESSAGES
     }
 
-    /// Sends a message. `create` adds its number. Returns the number.
+    /// Sends a message, and returns its number.
     pub(super) fn send(
         &mut self,
         cx: &mut Context,
         peers: &mut Peers,
         relay: &PublishRelay,
-        (protocol, to): (usize, NodeId),
-        create: impl FnOnce(u64) -> Message,
+        waiter: Waiter,
+        delivery: Delivery,
     ) -> u64 {
         // Random, so that a restarted node does not repeat a number. 0 stands for no receipt.
         let number = cx.rng.next_u64().max(1);
-        self.pending.insert(number, Pending { protocol, to, message: create(number), since: cx.now, tries: 0 });
+        let Delivery { to, protocol, kind, data, timeout } = delivery;
+        let message = Message::Custom { receipt: number, protocol, kind, data: Bytes::from(data) };
+
+        let patience = timeout / RECEIPT_TRIES;
+        self.pending.insert(number, Pending { waiter, to, message, since: cx.now, patience, tries: 0, sent: 0 });
         self.retry(cx, peers, relay, number);
         number
     }
 
-    /// Sends a message again, unless it was confirmed. If it was sent often enough, returns the position of its protocol.
-    pub(super) fn retry(&mut self, cx: &mut Context, peers: &mut Peers, relay: &PublishRelay, number: u64) -> Option<usize> {
+    /// Sends a message again, unless it was confirmed. Gives it up after the last try.
+    pub(super) fn retry(&mut self, cx: &mut Context, peers: &mut Peers, relay: &PublishRelay, number: u64) -> Option<Settled> {
         let pending = self.pending.get_mut(&number)?;
         if pending.tries == RECEIPT_TRIES {
-            return self.pending.remove(&number).map(|pending| pending.protocol);
+            return self.settle(number, None);
         }
+
         pending.tries += 1;
         if let Some(connection) = relay.connection(&pending.to) {
+            pending.sent += 1;
             peers.send(cx, connection, pending.message.clone());
         }
-        cx.set_timer(RECEIPT_TIMEOUT, Timer::Receipt(number));
+        cx.set_timer(pending.patience, Timer::Receipt(number));
         None
     }
 
-    /// A peer confirmed a message. Returns the position of its protocol and when it was first sent, if it was sent to that peer.
-    pub(super) fn on_receipt(&mut self, from: &NodeId, number: u64) -> Option<(usize, Time)> {
-        self.pending.get(&number).filter(|pending| pending.to == *from)?;
-        self.pending.remove(&number).map(|pending| (pending.protocol, pending.since))
+    /// A peer has confirmed a message. That counts only if it was sent to this peer.
+    pub(super) fn on_receipt(&mut self, from: &NodeId, number: u64, now: Time) -> Option<Settled> {
+        let pending = self.pending.get(&number).filter(|pending| pending.to == *from)?;
+        self.settle(number, Some(now.since(pending.since)))
+    }
+
+    fn settle(&mut self, number: u64, confirmed_after: Option<Duration>) -> Option<Settled> {
+        let Pending { waiter, to, sent, .. } = self.pending.remove(&number)?;
+        Some(Settled { waiter, number, to, result: DeliveryResult { sent, confirmed_after } })
     }
 
     /// Returns whether a received message is new.

@@ -1,6 +1,6 @@
 use super::*;
 use crate::chain::ChainSpec;
-use crate::proto::limits::{ANNOUNCE_BURST, PROTOCOL_BURST, PUBLISH_BURST};
+use crate::proto::limits::{ANNOUNCE_BURST, PROTOCOL_BURST, PUBLISH_BURST, UNCONFIRMED_MESSAGES};
 use crate::proto::testing::Fixture;
 use crate::proto::{Config, Discovery, DropReason, Event, NodeEvent};
 use crate::sim::Simulation;
@@ -184,6 +184,58 @@ fn receipts_confirm_that_a_message_arrived_once() {
     simulation.kill(1);
     let results = ["delivered: true", "delivered: false"].map(str::to_owned).to_vec();
     assert_eq!(letters(&mut simulation, 25 * SECOND), (1, results));
+}
+
+/// Has node 0 deliver these messages at once, and returns their results in the same order.
+fn deliver(simulation: &mut Simulation, events: &Mutex<Vec<NodeEvent>>, deliveries: Vec<Delivery>) -> Vec<DeliveryResult> {
+    events.lock().unwrap().clear();
+    for (request, delivery) in (0..).zip(deliveries) {
+        simulation.command(0, Command::Deliver { request, delivery: Box::new(delivery) });
+    }
+    simulation.run_for(10 * SECOND);
+
+    let mut results = BTreeMap::new();
+    for event in events.lock().unwrap().iter() {
+        if let Event::Delivery { request, result, .. } = event.event {
+            assert!(results.insert(request, result).is_none(), "a request has two results");
+        }
+    }
+    results.into_values().collect()
+}
+
+#[test]
+fn delivery_is_confirmed_by_the_node_or_its_protocol() {
+    let (mut simulation, events) = simulation(2);
+    let to = |peer, protocol| Delivery::new(keys(peer).node_id(), protocol, "note", "hello");
+    let results = deliver(&mut simulation, &events, vec![to(1, ""), to(1, "chat"), to(9, "")]);
+
+    let confirmed = DeliveryResult { sent: 1, confirmed_after: results[0].confirmed_after };
+    assert!(confirmed.confirmed_after.is_some_and(|time| time < SECOND));
+    let ignored = DeliveryResult { sent: 3, confirmed_after: None };
+    assert_eq!(results, [confirmed, ignored, DeliveryResult::default()]);
+}
+
+#[test]
+fn delivery_is_repeated_within_its_timeout() {
+    let (mut simulation, events) = simulation(2);
+    simulation.set_link(1, 0, crate::link::LinkConditions { latency: SECOND * 3 / 2, ..Default::default() });
+    let within = |timeout| Delivery { timeout, ..Delivery::new(keys(1).node_id(), "", "note", "hello") };
+    let results = deliver(&mut simulation, &events, vec![within(3 * SECOND), within(SECOND)]);
+
+    let summary: Vec<_> = results.iter().map(|result| (result.sent, result.confirmed_after.is_some())).collect();
+    assert_eq!(summary, [(2, true), (3, false)]);
+}
+
+#[test]
+fn delivery_beyond_a_limit_fails_at_once() {
+    let (mut simulation, events) = simulation(2);
+    let with = |bytes| Delivery::new(keys(1).node_id(), "", "note", vec![0; bytes]);
+    let results = deliver(&mut simulation, &events, vec![with(MAX_DATA), with(MAX_DATA + 1)]);
+    assert_eq!([results[0].sent, results[1].sent], [1, 0]);
+
+    let results = deliver(&mut simulation, &events, vec![with(1); UNCONFIRMED_MESSAGES + 1]);
+    let sent: Vec<_> = results.iter().map(|result| result.sent > 0).collect();
+    assert_eq!(sent, [vec![true; UNCONFIRMED_MESSAGES], vec![false]].concat());
 }
 
 #[test]

@@ -16,6 +16,7 @@ impl State {
             Command::Submit(transaction) => self.relay.submit(cx, peers, *transaction),
             Command::Publish { topic, kind, data } => self.protocols.publish(cx, peers, topic, kind, data.into()),
             Command::Send { to, protocol, kind, data } => self.protocols.send(cx, peers, to, (protocol, kind), data.into()),
+            Command::Deliver { request, delivery } => self.protocols.deliver(cx, peers, request, *delivery),
             Command::Mine(mining) => {
                 cx.config.mining = mining;
                 // The miner reports again what does not work.

@@ -4,7 +4,7 @@ use crate::state::diagnosis::payment_status::describe_payment;
 use crate::state::model::LogLevel;
 use crate::state::topics::names::{Names, split_agent};
 use crate::state::topics::sync::is_history;
-use crate::values::format::{coins, plural};
+use crate::values::format::{coins, millis, plural};
 use rumormill_node::chain::PaymentStatus;
 use rumormill_node::proto::{
     ConnectionId, Direction, DoubleSpendStage, Event, MessageContent, MessageStep, Reachability, SyncPhase, host_name,
@@ -51,7 +51,7 @@ pub fn level(event: &Event, sync_target: u64) -> Option<(LogLevel, &'static str)
         Event::Payment { status, is_kept, is_received, .. } => (payment_level(status, *is_kept, *is_received), "payments"),
         Event::Published { .. } | Event::Dropped { .. } => (Debug, "relay"),
         Event::DoubleSpend { .. } => (Warn, "attack"),
-        Event::Custom { .. } => (Info, "protocol"),
+        Event::Custom { .. } | Event::Delivery { .. } => (Info, "protocol"),
         Event::Finalized { .. } => (Info, "chain"),
         Event::DecisionRefused { .. } => (Warn, "protocol"),
         Event::ProtocolFailed { .. } => (LogLevel::Error, "protocol"),
@@ -194,6 +194,10 @@ pub fn describe(event: &Event, names: &Names, peer_name: &dyn Fn(ConnectionId) -
             names.replace_known_ids(&format!("{protocol}: all nodes must agree that {key} is {value}"))
         }
         Event::ProtocolMessage(step) => describe_step(step, names).unwrap_or_else(|| values(event)),
+        Event::Delivery { peer, result, .. } => match result.confirmed_after {
+            Some(time) => format!("{} confirmed a message after {}", names.peer(peer), millis(time)),
+            None => format!("{} did not confirm a message in time", names.peer(peer)),
+        },
         Event::ProtocolFailed { protocol, text, .. } => format!("{protocol} has failed: {text}"),
         Event::BlockFetched { id, height } => format!("fetched block {height} {} on request", id.short()),
         Event::Finalized { id, height } => format!("block {height} {} is final", id.short()),

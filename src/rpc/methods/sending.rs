@@ -1,0 +1,209 @@
+//! The `net_` methods that send messages of custom protocols.
+
+use super::Access::Write;
+use super::messages::find_peer;
+use super::{Call, Registry, RpcError};
+use crate::rpc::examples;
+use crate::rpc::limits::{DELIVERY_TIMEOUT, ENTRIES};
+use futures_util::future::try_join_all;
+use rumormill_node::capture::Remote;
+use rumormill_node::chain::{NodeId, decode_hex};
+use rumormill_node::proto::{Command, Delivery, DeliveryResult};
+use rumormill_node::wire::limits::{MAX_DATA, MAX_TEXT};
+use rumormill_scenario::state::model::{Node, Snapshot};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use std::time::Duration;
+
+const DELIVER: &str = "Sends a message to some or all peers, and waits for their receipts. It is sent up to three times, and a peer \
+gets it at most once.";
+
+pub(super) fn add(methods: &mut Registry) {
+    methods.add_direct("net_publish", Write, "Publishes a message to all nodes that run a protocol.", publish);
+    methods.add_direct("net_send", Write, "Sends a message of a protocol to a connected peer.", send);
+    methods.add_direct("net_deliver", Write, DELIVER, deliver);
+}
+
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+struct Publication {
+    /// The name of the protocol.
+    #[schemars(extend("examples" = ["chat"]))]
+    protocol: String,
+    /// The name of the message within the protocol.
+    #[schemars(extend("examples" = ["line"]))]
+    kind: String,
+    /// Text, or `0x` and hexadecimal digits.
+    #[schemars(extend("examples" = ["hello all"]))]
+    data: String,
+}
+
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+struct DirectMessage {
+    /// The id of a connected peer, 64 hexadecimal digits.
+    #[schemars(with = "String", extend("examples" = [examples::ID]))]
+    peer: NodeId,
+    /// The name of the protocol.
+    #[schemars(extend("examples" = ["chat"]))]
+    protocol: String,
+    /// The name of the message within the protocol.
+    #[schemars(extend("examples" = ["line"]))]
+    kind: String,
+    /// Text, or `0x` and hexadecimal digits.
+    #[schemars(extend("examples" = ["hello"]))]
+    data: String,
+}
+
+/// The bytes that a text stands for.
+fn decode(text: &str) -> Result<Vec<u8>, RpcError> {
+    let data = match text.strip_prefix("0x") {
+        Some(digits) => {
+            let mut data = vec![0; digits.len() / 2];
+            let decoded = decode_hex(digits, &mut data).map(|()| data);
+            decoded.ok_or_else(|| RpcError::Parameters("data: expected pairs of hexadecimal digits after 0x".to_owned()))?
+        }
+        None => text.into(),
+    };
+    if data.len() > MAX_DATA {
+        return Err(RpcError::Parameters(format!("data has {} bytes, the limit is {MAX_DATA}", data.len())));
+    }
+    Ok(data)
+}
+
+async fn publish(call: Call<Publication>) -> Result<bool, RpcError> {
+    let Publication { protocol, kind, data } = &call.parameters;
+    call.execute(Command::Publish { topic: protocol.clone(), kind: kind.clone(), data: decode(data)? }).await?;
+    Ok(true)
+}
+
+async fn send(call: Call<DirectMessage>) -> Result<bool, RpcError> {
+    let client = call.client()?;
+    let DirectMessage { peer, protocol, kind, data } = &call.parameters;
+    if !client.peers().await?.contains(peer) {
+        return Err(RpcError::Rejected(format!("{} is not connected", peer.short())));
+    }
+    call.execute(Command::Send { to: *peer, protocol: protocol.clone(), kind: kind.clone(), data: decode(data)? }).await?;
+    Ok(true)
+}
+
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+struct ConfirmedMessage {
+    /// Text, or `0x` and hexadecimal digits.
+    #[schemars(extend("examples" = ["hello"]))]
+    data: String,
+    /// The names, ids or addresses of the peers. The default is all that are connected.
+    #[schemars(extend("examples" = [["n1", "n2"]]))]
+    peers: Option<Vec<String>>,
+    /// The protocol that gets the message. A peer that doesn't run it sends no receipt. Without a protocol, any node confirms it.
+    protocol: Option<String>,
+    /// The name of the message within the protocol. The default is `message`.
+    kind: Option<String>,
+    /// Seconds to wait for the receipts, from 0.1 to 50. The default is 9.
+    timeout: Option<f64>,
+}
+
+impl ConfirmedMessage {
+    /// The message for any one of the peers.
+    fn delivery(&self) -> Result<Delivery, RpcError> {
+        let protocol = self.protocol.as_deref().unwrap_or_default();
+        let kind = self.kind.as_deref().unwrap_or("message");
+        if protocol.len().max(kind.len()) > MAX_TEXT {
+            return Err(RpcError::Parameters(format!("protocol and kind are limited to {MAX_TEXT} bytes each")));
+        }
+
+        let mut delivery = Delivery::new(NodeId::default(), protocol, kind, decode(&self.data)?);
+        if let Some(seconds) = self.timeout {
+            if !DELIVERY_TIMEOUT.contains(&seconds) {
+                let (shortest, longest) = DELIVERY_TIMEOUT.into_inner();
+                return Err(RpcError::Parameters(format!("timeout is {seconds}: choose {shortest} to {longest} seconds")));
+            }
+            delivery.timeout = Duration::from_secs_f64(seconds);
+        }
+        Ok(delivery)
+    }
+}
+
+/// What became of a message to one peer.
+#[derive(Clone, Serialize, JsonSchema)]
+struct Receipt {
+    /// The peer's id.
+    peer: String,
+    /// What the dashboard calls it.
+    name: String,
+    /// `confirmed` or `timeout`. After a timeout, the peer may still have received the message.
+    status: &'static str,
+    /// How often the message was sent; 0 if the peer wasn't connected at any of the tries.
+    sent: u32,
+    /// Milliseconds from the first try to the receipt.
+    receipt_ms: Option<f64>,
+}
+
+impl Receipt {
+    fn new(peer: NodeId, name: String, result: DeliveryResult) -> Self {
+        let status = if result.confirmed_after.is_some() { "confirmed" } else { "timeout" };
+        let receipt_ms = result.confirmed_after.map(|time| time.as_micros() as f64 / 1_000.0);
+        Self { peer: peer.to_string(), name, status, sent: result.sent, receipt_ms }
+    }
+}
+
+async fn deliver(call: Call<ConfirmedMessage>) -> Result<Vec<Receipt>, RpcError> {
+    let client = call.client()?;
+    let mut delivery = call.parameters.delivery()?;
+    let snapshot = call.server.run.snapshot();
+    let node = call.find_node(&snapshot)?;
+
+    let peers = match &call.parameters.peers {
+        Some(names) => select_peers(&snapshot, node, names)?,
+        None => client.peers().await?,
+    };
+    if peers.is_empty() {
+        return Err(RpcError::Rejected("there is no peer to send it to".to_owned()));
+    }
+
+    call.note(Command::Deliver { request: 0, delivery: Box::new(delivery.clone()) });
+    let mut pending = Vec::new();
+    for peer in &peers {
+        delivery.to = *peer;
+        pending.push(client.deliver(delivery.clone()));
+    }
+    let results = try_join_all(pending).await?;
+
+    Ok(peers
+        .into_iter()
+        .zip(results)
+        .map(|(peer, result)| Receipt::new(peer, peer_name(&snapshot, node, peer), result))
+        .collect())
+}
+
+/// The peers with these names, each once.
+fn select_peers(snapshot: &Snapshot, node: &Node, names: &[String]) -> Result<Vec<NodeId>, RpcError> {
+    if names.len() > ENTRIES {
+        return Err(RpcError::Parameters(format!("peers has {} entries, and the limit is {ENTRIES}", names.len())));
+    }
+
+    let mut peers = Vec::new();
+    for name in names {
+        let Remote::Node(peer) = find_peer(snapshot, node, name)? else {
+            return Err(RpcError::Rejected(format!("{name} is not connected")));
+        };
+        if peer.to_string() == node.id {
+            return Err(RpcError::Parameters(format!(
+                "{name} is the sender. Leave it out, or choose another sender with `node`"
+            )));
+        }
+        if !peers.contains(&peer) {
+            peers.push(peer);
+        }
+    }
+    Ok(peers)
+}
+
+fn peer_name(snapshot: &Snapshot, node: &Node, peer: NodeId) -> String {
+    let id = peer.to_string();
+    let connected = node.peers.iter().find(|peer| peer.id == id).map(|peer| &peer.name);
+    let absent = node.absent_peers.iter().find(|peer| peer.id.as_ref() == Some(&id)).map(|peer| &peer.name);
+    let other = snapshot.nodes.iter().find(|other| other.id == id).map(|other| &other.name);
+    connected.or(absent).or(other).cloned().unwrap_or_else(|| peer.short())
+}
