@@ -1,10 +1,19 @@
 //! The test vectors of protocol version 1.
 
-/// Returns the bytes of a vector in `tests/vectors/protocol-1.txt`.
+/// The file with the vectors.
+pub const FILE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/vectors/protocol-1.txt");
+
+/// Returns the bytes of a vector, if there is one with this name.
+pub fn find_vector(name: &str) -> Option<Vec<u8>> {
+    let text = std::fs::read_to_string(FILE).unwrap();
+    let mut lines = text.lines();
+    lines.find(|line| *line == name)?;
+    Some(unhex(&lines.take_while(|line| line.starts_with(' ')).collect::<String>()))
+}
+
+/// The same for one that must exist.
 pub fn vector(name: &str) -> Vec<u8> {
-    let mut lines = include_str!("../../tests/vectors/protocol-1.txt").lines();
-    assert!(lines.any(|line| line == name), "there is no vector {name:?}");
-    unhex(&lines.take_while(|line| line.starts_with(' ')).collect::<String>())
+    find_vector(name).unwrap_or_else(|| panic!("there is no vector {name:?}"))
 }
 
 /// Parses hexadecimal digits, which spaces may separate.

@@ -59,6 +59,22 @@ fn all_messages_are_documented_with_code_and_size_limit() {
     assert_eq!(documented, real);
 }
 
+/// The bits are read from the source, so that none can be added without this test seeing it.
+#[test]
+fn all_capability_bits_are_documented() {
+    let source = include_str!("../../src/wire/capabilities.rs");
+    let defined = source.lines().filter_map(|line| line.split_once("Self(1 << ")?.1.split_once(')')?.0.parse().ok());
+    let defined: Vec<u32> = defined.collect();
+    let constants = source.matches(": Self = ").count();
+    assert_eq!(defined.len(), constants - 1, "each constant but PEER is written as a single bit");
+
+    let document = document();
+    let (_, table) = document.split_once("| Capability bit |").unwrap();
+    let rows = table.lines().skip(2).take_while(|line| line.starts_with('|'));
+    let documented: Vec<u32> = rows.map(|row| row.split('|').nth(1).unwrap().trim().parse().unwrap()).collect();
+    assert_eq!(documented, defined);
+}
+
 #[test]
 fn reserved_codes_are_unused() {
     let document = document();

@@ -1,18 +1,27 @@
 //! Compatibility with clients of protocol version 1.
 //!
-//! `tests/vectors/protocol-1.txt` was written by an independent implementation of `docs/internals/protocol.md`. If a test fails here, a
-//! change breaks existing clients: negotiate the new behavior by version or capability instead.
+//! The vectors in `tests/vectors/protocol-1.txt` never change. If a test fails here, a change breaks existing clients: negotiate the new
+//! behavior by version or capability instead. `UPDATE_DOCS=1 cargo test` appends the vector of a new message.
 
 use crate::adversaries::client::{Session, connect};
 use crate::adversaries::noise::Identity;
-use rumormill_node::chain::{Block, BlockId, ChainSpec, Hash256, KeyPair, MiningJob, Transaction, Transfer, ValidationJob};
+use rumormill_node::chain::{
+    Block, BlockId, ChainSpec, Hash256, Header, KeyPair, MiningJob, Prefix, Seal, Transaction, Transfer, ValidationJob,
+};
 use rumormill_node::proto::Config;
 use rumormill_node::testing::nodes::{Lab, address, stop};
-use rumormill_node::testing::vectors::vector;
+use rumormill_node::testing::vectors::{self, find_vector, vector};
 use rumormill_node::wire::{
-    Capabilities, ErrorCode, GoodbyeReason, Hello, Message, MessageKind, NodeRecord, PeerAddress, decode, encode, mapped,
+    Capabilities, ErrorCode, GoodbyeReason, Hello, Introduction, Message, MessageKind, NodeRecord, PeerAddress, StateEntry,
+    decode, dissect, encode, mapped,
 };
+use sha2::{Digest, Sha256};
+use std::fs::OpenOptions;
+use std::io::Write;
 use std::sync::Arc;
+
+/// The most hexadecimal digits and spaces in a line of the file.
+const LINE_WIDTH: usize = 130;
 
 /// Returns the keys of `a` and `b` in the vectors.
 fn keys() -> (KeyPair, KeyPair) {
@@ -59,8 +68,8 @@ fn chain() -> (Block, Block, Transaction) {
     (first, second, pay(3))
 }
 
-/// Returns the messages of the vectors, in the order of their codes.
-fn messages() -> Vec<Message> {
+/// Returns the messages that every node understands.
+fn basic_messages() -> Vec<Message> {
     let (spec, (a, b), (first, second, payment)) = (ChainSpec::lab(), keys(), chain());
     let genesis = spec.genesis_id();
     let hello = Hello {
@@ -117,19 +126,105 @@ fn messages() -> Vec<Message> {
     ]
 }
 
+/// Returns the messages that request ranges, snapshots and compact blocks, and the others about the chain that need a capability.
+fn chain_messages() -> Vec<Message> {
+    let (genesis, state) = ChainSpec::lab().genesis();
+    let (first, ..) = chain();
+    let id = first.id();
+    let accounts = state.iter().map(|(id, account)| StateEntry { id, account }).collect();
+    let key = 0x2122_2324_2526_2728;
+    let short_ids = first.transactions.iter().map(|transaction| short_id(transaction, key)).collect();
+
+    vec![
+        Message::GetBlocks { height: 1, count: 2 },
+        Message::GetHeadersUntil { last: id, limit: 500, locator: vec![genesis.id()] },
+        Message::GetStatePart { block: genesis.id(), prefix: Prefix::default() },
+        Message::StatePart { block: genesis.id(), prefix: Prefix::default(), children: Vec::new(), accounts },
+        Message::GetMempool { limit: 100 },
+        Message::CompactBlock { answer: true, header: first.header, key, ids: short_ids },
+        Message::GetBlockTransactions { id, indexes: vec![2] },
+        Message::BlockTransactions { id, transactions: vec![first.transactions[2]] },
+        Message::GetCompactBlock { id },
+        Message::AnnounceOnly,
+        Message::ProofSubmission { header: Header { seal: Seal::Space { index: 5 }, ..first.header } },
+        Message::BlockAccepted { id, height: 1 },
+        Message::TipPong { nonce: 7, height: 1 },
+    ]
+}
+
+/// As section 9.2 defines it.
+fn short_id(transaction: &Transaction, key: u64) -> u32 {
+    let end = u64::from_le_bytes(*transaction.signature.0.last_chunk().unwrap());
+    ((end ^ key).wrapping_mul(0x9e37_79b9_7f4a_7c15) >> 32) as u32
+}
+
+/// Returns the messages of custom protocols and their relay.
+fn protocol_messages() -> Vec<Message> {
+    let origin = keys().0.node_id();
+    let nonce: u64 = 11;
+    let length = 4u64.to_le_bytes();
+    // As section 9.4 defines it.
+    let id = Sha256::digest([&origin.0[..], &nonce.to_le_bytes(), &length, b"chat", &length, b"line", b"hello"].concat());
+    let ids = vec![Hash256(id.into())];
+
+    vec![
+        Message::Publish { origin, nonce, topic: "chat".to_owned(), kind: "line".to_owned(), data: "hello".into() },
+        Message::Custom { receipt: 12, protocol: "chat".to_owned(), kind: "line".to_owned(), data: "hello".into() },
+        Message::Receipt { number: 12 },
+        Message::AnnouncePublished { ids: ids.clone() },
+        Message::GetPublished { ids },
+        Message::Prune,
+    ]
+}
+
+/// Returns the messages about addresses that need a capability.
+fn address_messages() -> Vec<Message> {
+    let node = keys().0.node_id();
+    let outside = "192.0.2.1".parse().unwrap();
+    let ip = mapped(outside);
+    let introduction = Introduction { node, ip, port: 8_080, keeps_port: true, initiator: false, delay: 40 };
+
+    vec![
+        Message::GetPeersExcept { limit: 20, known: vec![PeerAddress::new((outside, 8_080).into(), node, 60)] },
+        Message::CheckAddress { port: 8_080 },
+        Message::AddressChecked { ip, port: 8_080, reachable: true },
+        Message::GetIntroduction { except: vec![node] },
+        Message::Introduce { introduction },
+        Message::GetLocalAddress { node },
+        Message::LocalAddress { node, ip: mapped("192.168.0.7".parse().unwrap()), port: 8_080 },
+    ]
+}
+
+/// Adds a frame to the file, with spaces between its fields.
+fn append_vector(name: &str, frame: &[u8]) {
+    let mut lines = vec![String::new()];
+    for field in dissect(frame).fields.iter().filter(|field| !field.bytes.is_empty()) {
+        let digits: String = frame[field.bytes.clone()].iter().map(|byte| format!("{byte:02x}")).collect();
+        match lines.last_mut() {
+            Some(line) if line.len() + digits.len() < LINE_WIDTH => *line += &format!(" {digits}"),
+            _ => lines.push(format!(" {digits}")),
+        }
+    }
+
+    let mut file = OpenOptions::new().append(true).open(vectors::FILE).unwrap();
+    writeln!(file, "{name}\n {}", lines.join("\n ")).unwrap();
+}
+
 /// The test mines the blocks and signs the transactions, so that their rules cannot change either.
 #[test]
-fn messages_have_the_bytes_of_version_1() {
-    let messages = messages();
-    // These were added later.
-    let added = [0x14, 0x24, 0x27, 0x28, 0x29, 0x32].into_iter().chain(0x36..0x60).collect::<Vec<u8>>();
-    let is_first = |kind: &MessageKind| !added.contains(&(*kind as u8));
-    let kinds: Vec<_> = MessageKind::ALL.iter().copied().filter(is_first).collect();
-    assert_eq!(messages.iter().map(Message::kind).collect::<Vec<_>>(), kinds);
-    for message in messages {
-        let frame = vector(&format!("{:?}", message.kind()));
-        assert_eq!(encode(&message), frame, "{message:?}");
-        assert_eq!(decode(frame[4], &frame[5..]), Ok(Some(message)));
+fn every_message_has_the_bytes_of_its_vector() {
+    let messages = [basic_messages(), chain_messages(), protocol_messages(), address_messages()].concat();
+    for kind in MessageKind::ALL {
+        let name = format!("{kind:?}");
+        let message = messages.iter().find(|message| message.kind() == *kind);
+        let message = message.unwrap_or_else(|| panic!("{name} needs a vector: add a sample here, and run with UPDATE_DOCS=1"));
+        if find_vector(&name).is_none() && std::env::var_os("UPDATE_DOCS").is_some() {
+            append_vector(&name, &encode(message));
+        }
+
+        let frame = vector(&name);
+        assert_eq!(encode(message), frame, "{message:?}");
+        assert_eq!(decode(frame[4], &frame[5..]), Ok(Some(message.clone())));
     }
 }
 
