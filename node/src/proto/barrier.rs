@@ -71,7 +71,7 @@ fn comes_from_protocol(output: &Output) -> bool {
 
 /// Whether it tells of a message that leaves, and so has to wait with it.
 fn is_trace(output: &Output) -> bool {
-    matches!(output, Output::Event(Event::ProtocolMessage(step)) if !matches!(**step, MessageStep::Received { .. }))
+    matches!(output, Output::Event(Event::ProtocolMessage(step)) if !matches!(**step, MessageStep::Received { .. } | MessageStep::Timer { .. }))
 }
 
 #[cfg(test)]

@@ -16,7 +16,7 @@ const BEFORE_CLAIM: usize = 30;
 pub struct DiagramRow {
     /// In seconds: `4.318`.
     pub time: String,
-    /// `message`, `lost`, `under-way`, `late`, `values`, `restart`, `report`, `down`, `evidence`, `link`, `fault`, `gap` or `failure`.
+    /// `message`, `lost`, `under-way`, `late`, `values`, `restart`, `report`, `down`, `evidence`, `link`, `timer`, `fault`, `gap` or `failure`.
     pub kind: String,
     /// The node of a mark, or the sender of a message and then its receivers.
     pub nodes: Vec<String>,
@@ -93,6 +93,7 @@ fn row(sequence: &Sequence, position: usize) -> DiagramRow {
         SequenceEntry::Mark { mark: Mark::Down(_), .. } => ("down", Vec::new()),
         SequenceEntry::Mark { mark: Mark::Evidence(_), .. } => ("evidence", Vec::new()),
         SequenceEntry::Mark { mark: Mark::Link { .. }, .. } => ("link", Vec::new()),
+        SequenceEntry::Mark { mark: Mark::Timer(_), .. } => ("timer", Vec::new()),
         SequenceEntry::Fault(_) => ("fault", Vec::new()),
         SequenceEntry::Gap(_) => ("gap", Vec::new()),
         SequenceEntry::Failure(failure) => ("failure", failure.details.lines().map(str::to_owned).collect()),

@@ -145,3 +145,18 @@ fn run_without_blocks_says_nothing_about_them() {
     let (_, single, _) = folder.cluster("--log-level warn");
     assert!(seeds.contains("seed 2: met") && single.contains("ran for 10s") && !(seeds + &single).contains("block"));
 }
+
+#[test]
+fn diagram_names_the_timer_behind_a_claim() {
+    let program = r#"*'"start"'*'"n0"'*) echo '{"do":"agree","key":"outcome","value":"commit"}' ;;
+*'"start"'*'"n1"'*) echo '{"do":"timer","after":1,"name":"idle"}'; echo '{"do":"timer","after":2,"name":"patience"}' ;;
+*'"timer"'*'"patience"'*) echo '{"do":"agree","key":"outcome","value":"abort"}' ;;"#;
+    let folder = Folder::new("", program);
+    assert_eq!(folder.cluster("--report run.html").0, Some(1));
+
+    let page = folder.read("run.html");
+    let (before, after) =
+        page.split_once(r#""kind":"timer","nodes":["n1"],"text":"timer patience""#).expect("a row for the timer");
+    assert!(before.contains("commit") && after.contains(r#""kind":"evidence","nodes":["n1"]"#));
+    assert!(!page.contains("timer idle"), "a timer that decides nothing has no row");
+}

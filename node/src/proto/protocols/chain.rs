@@ -48,6 +48,7 @@ impl ProtocolContext<'_> {
     /// The node first fetches and validates the block, if it has to. [`Protocol::on_final`] or [`Protocol::on_refused`] follows, unless
     /// the block is final already.
     pub fn finalize(&mut self, id: BlockId) {
+        self.trace_decision();
         self.requests.push(Command::Finalize(id));
     }
 

@@ -321,7 +321,11 @@ impl Protocols {
                     values,
                     stable,
                     own_messages,
-                    tracer: traced.contains(&index).then_some(Tracer { last_number: last_traced, cause: None }),
+                    tracer: traced.contains(&index).then_some(Tracer {
+                        last_number: last_traced,
+                        cause: None,
+                        has_decided: false,
+                    }),
                 };
                 method(protocol.as_mut(), &mut cx);
             }

@@ -8,6 +8,7 @@ use sha2::{Digest, Sha256};
 impl ProtocolContext<'_> {
     /// Reports what happened, as [`Event::Custom`]. The dashboard and the log show it.
     pub fn report(&mut self, text: impl Into<String>) {
+        self.trace_decision();
         self.cx.event(Event::Custom { protocol: self.protocol.to_owned(), text: text.into() });
     }
 
@@ -29,6 +30,7 @@ impl ProtocolContext<'_> {
             None if self.values.len() >= PROTOCOL_VALUES => return Err(ValueError::TooMany),
             _ => self.values.insert(name.to_owned(), value.clone()),
         };
+        self.trace_decision();
         self.cx.event(Event::Value { name: name.to_owned(), value });
         Ok(())
     }
@@ -40,12 +42,14 @@ impl ProtocolContext<'_> {
     pub fn agree(&mut self, key: &str, value: &str) {
         let key = shortened(key, MAX_AGREED_KEY);
         let value = shortened(value, MAX_AGREED_VALUE);
+        self.trace_decision();
         self.cx.event(Event::Agreed { protocol: self.protocol.to_owned(), key, value });
     }
 
     /// Reports that the protocol cannot go on, in one line and with any number of lines of details. The run of a cluster fails and ends.
     /// A single node only reports it, as [`Event::ProtocolFailed`].
     pub fn fail(&mut self, text: impl Into<String>, details: impl Into<String>) {
+        self.trace_decision();
         self.cx.event(Event::ProtocolFailed { protocol: self.protocol.to_owned(), text: text.into(), details: details.into() });
     }
 }

@@ -47,6 +47,11 @@ pub enum MessageStep {
     },
     /// The protocol has changed its stored data, in answer to the message or the timer that it is handling.
     Stored,
+    /// A timer has fired, and the protocol is about to set a value, or to claim, report or finalize something, or to fail.
+    Timer {
+        /// The name of the timer.
+        name: String,
+    },
 }
 
 /// What a message says.
@@ -126,6 +131,8 @@ pub(super) struct Tracer<'a> {
     /// The number of the node's last message.
     pub last_number: &'a mut u64,
     pub cause: Option<MessageCause>,
+    /// Whether the protocol has decided anything since it was called.
+    pub has_decided: bool,
 }
 
 impl ProtocolContext<'_> {
@@ -149,6 +156,17 @@ impl ProtocolContext<'_> {
         if self.tracer.as_ref().is_some_and(|tracer| tracer.cause.is_some()) {
             self.cx.event(MessageStep::Stored.into());
         }
+    }
+
+    /// Reports the timer that has led to a decision. No arrow would explain that, while most timers are too dull to report.
+    pub(super) fn trace_decision(&mut self) {
+        let Some(tracer) = &mut self.tracer else { return };
+        if let Some(MessageCause::Timer(name)) = &tracer.cause
+            && !tracer.has_decided
+        {
+            self.cx.event(MessageStep::Timer { name: name.clone() }.into());
+        }
+        tracer.has_decided = true;
     }
 
     /// Notes a timer that the protocol is about to handle.

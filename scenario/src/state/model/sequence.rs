@@ -82,6 +82,8 @@ pub enum Mark {
         text: String,
         severity: Option<Severity>,
     },
+    /// The name of a timer that has led the protocol to a decision.
+    Timer(String),
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -163,9 +165,10 @@ impl Sequence {
         repeats
     }
 
-    /// For each row, whether its message has been seen since the last fault and the last marks on its nodes.
+    /// For each row, whether its message or its timer has been seen since the last fault and the last marks on its nodes.
     fn seen_before(&self) -> Vec<bool> {
         let mut seen = SmallMap::new();
+        let mut timers = SmallMap::new();
         let mut marked = SmallMap::new();
         let mut last_fault = None;
         let mut new_messages = SmallSet::new();
@@ -189,11 +192,22 @@ impl Sequence {
                     }
                     result[position] = is_known;
                 }
+                SequenceEntry::Mark { node, mark: Mark::Timer(name) } => {
+                    let is_known = timers.insert((node, name), position) > last_fault.max(marked.get(node).copied());
+                    result[position] = is_known && !self.is_followed_by_effect(position, node);
+                }
                 SequenceEntry::Mark { node, .. } => _ = marked.insert(node, position),
                 SequenceEntry::Fault(_) | SequenceEntry::Failure(_) | SequenceEntry::Gap(_) => last_fault = Some(position),
             }
         }
         result
+    }
+
+    /// Whether the row of a timer is followed by a mark that it has caused. A claim has none, unless it is part of a failure.
+    fn is_followed_by_effect(&self, position: usize, node: &str) -> bool {
+        let at = self.rows[position].at;
+        let mut same_moment = self.rows[position + 1..].iter().take_while(|row| row.at == at);
+        same_moment.any(|row| matches!(&row.entry, SequenceEntry::Mark { node: own, .. } if own == node))
     }
 }
 
@@ -233,7 +247,7 @@ impl Mark {
                 all.insert(kept).extend(values.iter().cloned());
             }
             Self::Down(_) => *all = None,
-            Self::Report(_) | Self::Evidence(_) | Self::Link { .. } | Self::Note { .. } => {}
+            Self::Report(_) | Self::Evidence(_) | Self::Link { .. } | Self::Note { .. } | Self::Timer(_) => {}
         }
     }
 
@@ -248,6 +262,7 @@ impl Mark {
                 before_restart.iter().map(|_| "restarted".to_owned()).chain(texts).collect::<Vec<_>>().join(", ")
             }
             Self::Report(text) | Self::Down(text) | Self::Evidence(text) | Self::Note { text, .. } => text.clone(),
+            Self::Timer(name) => format!("timer {name}"),
             Self::Link { peer, is_up: true } => format!("connected to {peer}"),
             Self::Link { peer, is_up: false } => format!("disconnected from {peer}"),
         }

@@ -270,6 +270,7 @@ fn describe_step(step: &MessageStep, names: &Names) -> Option<String> {
         MessageStep::Received { from, content, .. } => line(content, format!("from {}", names.peer(from))),
         MessageStep::Lost { reason, .. } => format!("its last message is lost, because {reason}"),
         MessageStep::Duplicated { .. } => "the link duplicates its last message".to_owned(),
+        MessageStep::Timer { name } => format!("the timer {name} has fired"),
         MessageStep::Stored => "its protocol has changed what it stores".to_owned(),
         _ => return None,
     })

@@ -40,6 +40,7 @@ pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, selected: Selected<'
                 Mark::Down(_) => "End",
                 Mark::Evidence(_) => "Key moment",
                 Mark::Link { .. } => "Connection",
+                Mark::Timer(_) => "Timer",
             };
             (format!("{what} of {node}"), when)
         }

@@ -118,7 +118,9 @@ impl<'a> Lanes<'a> {
             Mark::Values { before_restart: None, .. } => (label.to_owned(), ctx.name_style(node).bold()),
             Mark::Values { .. } => (label.to_owned(), theme.warn.bold()),
             Mark::Report(_) => (label.to_owned(), ctx.name_style(node).italic()),
-            Mark::Link { .. } | Mark::Note { severity: Some(Severity::Notice), .. } => (label.to_owned(), theme.label),
+            Mark::Link { .. } | Mark::Timer(_) | Mark::Note { severity: Some(Severity::Notice), .. } => {
+                (label.to_owned(), theme.label)
+            }
             Mark::Note { severity: None, .. } => (label.to_owned(), theme.ok),
             Mark::Note { severity: Some(Severity::Warning), .. } => (format!("{} {label}", ctx.glyphs.lagging), theme.warn),
             Mark::Down(_) | Mark::Evidence(_) | Mark::Note { .. } => (format!("{} {label}", ctx.glyphs.down), theme.bad.bold()),

@@ -202,6 +202,11 @@ impl SequenceFold {
             MessageStep::Lost { number, reason } => self.set_copies(&node, *number, 0, Some(reason.to_string())),
             MessageStep::Duplicated { number } => self.set_copies(&node, *number, 2, None),
             MessageStep::Stored => self.note_change(at, &node),
+            MessageStep::Timer { name } => {
+                // What follows isn't the effect of a message that has arrived at the same moment.
+                self.note_received(at, node.clone(), Vec::new());
+                self.mark(at, node, Mark::Timer(sanitize(name)));
+            }
             _ => {}
         }
     }
@@ -415,7 +420,7 @@ fn learn(names: &mut Vec<String>, name: &str) {
 /// The bytes of the parts of a row that can be long. They only change when a broadcast grows.
 fn size(row: &SequenceRow) -> usize {
     match &row.entry {
-        SequenceEntry::Mark { mark: Mark::Report(text), .. } => text.len(),
+        SequenceEntry::Mark { mark: Mark::Report(text) | Mark::Timer(text), .. } => text.len(),
         entry => entry.message().map_or(0, |message| message.parts().map(message_size).sum()),
     }
 }

@@ -245,3 +245,15 @@ fn failure_brings_back_the_faults_of_forgotten_rows() {
     assert!(rows[SEQUENCE_FAULTS + 1].contains("only faults and claims are kept"));
     assert_eq!(sequence(&mut run).values_at("n0", SEQUENCE_FAULTS), Some(NodeValues::new()));
 }
+
+#[test]
+fn timer_is_a_repeat_unless_it_has_a_visible_effect() {
+    let mut run = Run::new(2);
+    for at in [100, 200, 300] {
+        run.event(at, 1, MessageStep::Timer { name: "tick".to_owned() }.into());
+    }
+    run.value(300, 1, "state", "aborted");
+
+    assert_eq!(rows(&mut run), ["100 timer tick", "200 timer tick", "300 timer tick", "300 state aborted"]);
+    assert_eq!(sequence(&mut run).repeats(), [false, true, false, false]);
+}
