@@ -188,6 +188,13 @@ class Protocol:
         """
         self._rumormill.add({"do": "agree", "key": str(key), "value": value})
 
+    def fail(self, text: str, details: str = "") -> None:
+        """Fails a cluster's run with a reason of one line, and optional further lines. A single node only logs it.
+
+        Unlike an exception, this returns, and the program keeps running.
+        """
+        self._rumormill.add({"do": "fail", "text": str(text), "details": str(details)})
+
     def report(self, text: str) -> None:
         """Writes to the log and the dashboard. The ids of nodes appear as their names."""
         self._rumormill.add({"do": "report", "text": str(text)})
@@ -246,7 +253,7 @@ def run(protocol: type[Protocol]) -> None:
             print(f"warning: no event calls {protocol.__name__}.{name}. Events call {', '.join(handlers)}.", file=sys.stderr)
     # These came later. A program may have its own in a base class that follows Protocol, and would hide them.
     for base in protocol.__mro__[protocol.__mro__.index(Protocol) + 1 :]:
-        for name in vars(base).keys() & {"agree", "cancel_timer", "fetch", "finalize", "mine", "send_datagram"}:
+        for name in vars(base).keys() & {"agree", "cancel_timer", "fail", "fetch", "finalize", "mine", "send_datagram"}:
             if getattr(protocol, name) is getattr(Protocol, name):
                 setattr(protocol, name, vars(base)[name])
     if sys.stdin.isatty():

@@ -125,6 +125,7 @@ impl Bridge {
                 self.timers.extract_if(.., |_, (own, _)| *own == name).for_each(|(timer, _)| cx.cancel_timer(timer));
             }
             Action::Report { text } => cx.report(text),
+            Action::Fail { text, details } => cx.fail(text, details),
             Action::Set { name, .. } => {
                 let value = match &*data {
                     "true" | "false" => ProtocolValue::Text(data),

@@ -161,6 +161,11 @@ pub(super) enum Action {
     Finalize {
         id: BlockId,
     },
+    Fail {
+        text: String,
+        #[serde(default)]
+        details: String,
+    },
     Done {},
 }
 

@@ -70,6 +70,7 @@ class ModuleTest(unittest.TestCase):
                 self.mine()
                 self.fetch("x")
                 self.finalize("x")
+                self.fail("two leaders")
         """
         result = serve(body, start())
         expected = [
@@ -85,6 +86,7 @@ class ModuleTest(unittest.TestCase):
             {"do": "mine", "parent": None},
             {"do": "fetch", "id": "x"},
             {"do": "finalize", "id": "x"},
+            {"do": "fail", "text": "two leaders", "details": ""},
             DONE,
         ]
         self.assertEqual((result.returncode, result.stderr, result.actions), (0, "", expected))

@@ -102,3 +102,12 @@ fn sweep_is_not_continued_with_other_lists_to_draw_from() {
     fs::write(folder.0.path().join("test.toml"), folder.read("test.toml").replace("[3, 3]", "[3, 3, 3]")).unwrap();
     assert_eq!(folder.run("sweep test.toml --seeds 1..3").0, Some(2));
 }
+
+#[test]
+fn program_can_fail_its_run() {
+    let program = r#"*'"start"'*'"n1"'*) echo '{"do":"fail","text":"the lease has expired","details":"it was held by n0"}' ;;"#;
+    let folder = Folder::new("", program);
+    let (code, output, errors) = folder.cluster("--report report.json");
+    assert!(code == Some(1) && errors.contains("it was held by n0"), "{output}{errors}");
+    assert_eq!(folder.report()["failure"], "n1 at 0s: the lease has expired");
+}
