@@ -62,6 +62,8 @@ fn each_value_of_a_built_in_preset_can_still_be_set() {
 fn scenario(mut preset: Value) -> Vec<(String, Value)> {
     // A fault can wait for an entry that has a name.
     if let Some(Value::Array(timeline)) = preset.get_mut("timeline") {
+        // A fault that is off by default changes no run.
+        timeline.retain(|entry| entry.get("enabled") != Some(&Value::Boolean(false)));
         let mut awaited: Vec<Value> = Vec::new();
         let matters = |entry: &Value, awaited: &[Value]| {
             entry.get("fault").is_some() || entry.get("name").is_some_and(|name| awaited.contains(name))

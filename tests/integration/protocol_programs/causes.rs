@@ -160,3 +160,17 @@ fn diagram_names_the_timer_behind_a_claim() {
     assert!(before.contains("commit") && after.contains(r#""kind":"evidence","nodes":["n1"]"#));
     assert!(!page.contains("timer idle"), "a timer that decides nothing has no row");
 }
+
+#[test]
+fn chaos_skews_clocks_only_on_request() {
+    let folder = Folder::new(
+        "",
+        r#"*'"clock"'*) echo '{"do":"fail","text":"the clock is wrong"}' ;;
+*'"start"'* | *'"timer"'*) echo '{"do":"timer","after":1,"name":"tick"}' ;;"#,
+    );
+    let search = "cluster chaos --protocol 'sh test.sh' --seeds 1..2";
+    assert_eq!(folder.run(search).0, Some(0));
+
+    let (code, output, _) = folder.run(&format!("{search} --set timeline.6.enabled=true"));
+    assert!(code == Some(1) && output.matches("the clock is wrong").count() == 2, "{output}");
+}
