@@ -14,6 +14,7 @@ use crate::session::{SessionPlan, signals, start_runtime, thread_count};
 use crate::shutdown::Shutdown;
 use crate::study;
 use crate::study::seed_list::Seeds;
+use crate::study::seeds::SeedSearch;
 use crate::study::shrink::Shrink;
 use rumormill_node::proto::ProtocolFactories;
 use rumormill_scenario::preset::{EngineKind, TransportKind};
@@ -62,6 +63,9 @@ pub(super) struct ClusterArguments {
     /// Number of seeds to run in parallel, with --seeds or --shrink [default: one for each core]
     #[arg(long, value_name = "N")]
     jobs: Option<NonZeroUsize>,
+    /// With --seeds, stop at the first seed that fails
+    #[arg(long, requires = "seeds")]
+    fail_fast: bool,
     /// Find the first seed that fails, remove as many faults as possible, and save the result as a preset (simulation only)
     #[arg(long, conflicts_with_all = ["record", "junit", "report", "arrivals", "keep", "rpc", "processes", "json"])]
     shrink: bool,
@@ -162,7 +166,8 @@ pub(super) fn run(arguments: &ClusterArguments, protocols: ProtocolFactories, sh
         }
         Mode::Seeds(seeds) => {
             signals::listen(shutdown.clone())?;
-            study::seeds::run(&settings, &preset, seeds, arguments.jobs, shutdown)
+            let search = SeedSearch { seeds, jobs: arguments.jobs, stops_at_failure: arguments.fail_fast };
+            study::seeds::run(&settings, &preset, search, shutdown)
         }
         Mode::Shrink => {
             signals::listen(shutdown.clone())?;

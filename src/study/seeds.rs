@@ -20,19 +20,28 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
+/// Which seeds to run, and how.
+#[derive(Clone, Copy)]
+pub(crate) struct SeedSearch<'a> {
+    pub seeds: &'a Seeds,
+    pub jobs: Option<NonZeroUsize>,
+    /// The lowest seed that fails is the last one, however many run at a time.
+    pub stops_at_failure: bool,
+}
+
 /// Runs a preset with several seeds, in a simulation on all cores. If it is ended early, it reports the runs that are complete.
 pub(crate) fn run(
     cluster: &ClusterSettings<'_>,
     preset: &Preset,
-    seeds: &Seeds,
-    jobs: Option<NonZeroUsize>,
+    search: SeedSearch<'_>,
     shutdown: &Shutdown,
 ) -> Result<ExitCode, CliError> {
+    let SeedSearch { seeds, jobs, stops_at_failure } = search;
     let count = seeds.all().len() as u64;
     let progress = Arc::new(AtomicU64::new(0));
     let work = |seed: u64| run_seed(cluster, preset.with_seed(seed)?, &progress, shutdown).map(|run| (seed, run));
 
-    let mut results = Results::new(cluster, preset, shutdown);
+    let mut results = Results::new(cluster, preset, stops_at_failure, shutdown);
     // Runs are shown in the order of their seeds, and wait for earlier ones.
     let mut waiting = BTreeMap::new();
     let mut next = 0;
@@ -86,6 +95,7 @@ struct Results<'a> {
     cluster: &'a ClusterSettings<'a>,
     preset: &'a Preset,
     shutdown: &'a Shutdown,
+    stops_at_failure: bool,
     reports: Vec<RunReport>,
     junit_suites: Vec<String>,
     arrivals: Option<File>,
@@ -98,11 +108,12 @@ struct Results<'a> {
 }
 
 impl<'a> Results<'a> {
-    fn new(cluster: &'a ClusterSettings<'a>, preset: &'a Preset, shutdown: &'a Shutdown) -> Self {
+    fn new(cluster: &'a ClusterSettings<'a>, preset: &'a Preset, stops_at_failure: bool, shutdown: &'a Shutdown) -> Self {
         Self {
             cluster,
             preset,
             shutdown,
+            stops_at_failure,
             reports: Vec::new(),
             junit_suites: Vec::new(),
             arrivals: None,
@@ -117,7 +128,14 @@ impl<'a> Results<'a> {
         self.cluster.session.format == Some(Format::Json)
     }
 
+    fn has_stopped_at_failure(&self) -> bool {
+        self.stops_at_failure && !self.failed_seeds.is_empty()
+    }
+
     fn add(&mut self, seed: u64, run: FinishedRun) {
+        if self.has_stopped_at_failure() {
+            return;
+        }
         replace_line("");
         if let Some(kill) = &run.kill {
             write_stderr(format_args!("seed {seed}: no result; {kill}"));
@@ -149,6 +167,9 @@ impl<'a> Results<'a> {
         }
         self.junit_suites.push(run.junit_suite);
         self.reports.push(run.report);
+        if self.has_stopped_at_failure() {
+            self.shutdown.flag.store(true, Ordering::Release);
+        }
     }
 
     /// Ends the other runs.
@@ -162,7 +183,9 @@ impl<'a> Results<'a> {
         self.arrivals = None;
         let completed = self.reports.len() as u64;
         let is_missing = completed < count;
-        if completed + self.killed < count {
+        if is_missing && self.has_stopped_at_failure() {
+            write_stderr(format_args!("stopped at the first failure, after {completed} of {count} runs"));
+        } else if completed + self.killed < count {
             let text = format!("ended after {completed} of {count} runs");
             write_stderr(format_args!("{text}"));
             self.junit_suites.push(junit_suite_without_result(&self.preset.name, &text));

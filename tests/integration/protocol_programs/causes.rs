@@ -174,3 +174,19 @@ fn chaos_skews_clocks_only_on_request() {
     let (code, output, _) = folder.run(&format!("{search} --set timeline.6.enabled=true"));
     assert!(code == Some(1) && output.matches("the clock is wrong").count() == 2, "{output}");
 }
+
+#[test]
+fn search_can_stop_at_its_first_failure() {
+    let folder = Folder::new("timeline = [{ every = '20s', fault = { restart = 'n1' } }]", COUNTS_STARTS);
+    let (_, all, errors) = folder.cluster("--seeds 1..20");
+    let (_, failed) = errors.split_once("failed seeds: ").unwrap();
+    let (first, _) = failed.split_once(',').expect("several seeds fail");
+    let until_failure: Vec<_> = all.lines().filter(|line| line.starts_with("seed ")).take(first.parse().unwrap()).collect();
+
+    let (code, output, errors) = folder.cluster("--seeds 1..1000000 --fail-fast --junit junit.xml");
+    assert!(code == Some(1) && errors.contains(&format!("after {first} of 1000000 runs\nfailed seeds: {first}\n")), "{errors}");
+    assert_eq!(output.lines().filter(|line| line.starts_with("seed ")).collect::<Vec<_>>(), until_failure);
+    assert!(!folder.read("junit.xml").contains("<error"), "the other seeds aren't missing");
+
+    assert_eq!(folder.cluster("--seeds 1..2 --fail-fast --set timeline=[]").0, Some(0));
+}
