@@ -1,11 +1,11 @@
-//! A failing run with fixed faults, and the smaller ones that can be made from it.
+//! A failing run, and the smaller ones that can be made from it.
 
 use super::super::runs::FinishedRun;
 use rumormill_scenario::preset::{Draws, Expectation, TimelineEntry};
 use rumormill_scenario::state::model::{FailureKind, RunFailure};
 use rumormill_scenario::values::format::plural;
 use rumormill_scenario::values::format_duration;
-use rumormill_scenario::{Plan, Preset};
+use rumormill_scenario::{Plan, Preset, PresetError};
 use std::collections::BTreeSet;
 use std::iter::successors;
 use std::time::Duration;
@@ -17,7 +17,7 @@ const SLACK: Duration = Duration::from_secs(2);
 /// Faults are not made shorter than this.
 const SHORTEST_FAULT: Duration = Duration::from_millis(250);
 
-/// A preset that fails, whose faults all have a fixed time.
+/// A preset with the failure that it has, or that it should have.
 #[derive(Clone)]
 pub(super) struct Case {
     pub preset: Preset,
@@ -28,18 +28,33 @@ pub(super) struct Case {
 }
 
 impl Case {
-    /// The run of a preset up to its failure, with the faults that it has had, and without its story and its other expectations.
-    /// `duration` is that of `--duration`.
-    pub(super) fn new(preset: &Preset, duration: Option<Duration>, run: FinishedRun, failure: RunFailure) -> Self {
+    /// A preset exactly as it was run. `duration` is that of `--duration`.
+    pub(super) fn as_run(preset: &Preset, duration: Option<Duration>, run: &FinishedRun, failure: RunFailure) -> Self {
+        let preset = Preset { duration: duration.or(preset.duration), draws: Draws::default(), ..preset.clone() };
+        let premise = if failure.is_of_protocol() { BTreeSet::new() } else { run.scripted_times.clone() };
+        Self { preset, failure, premise }
+    }
+
+    /// Whether all of its faults have a fixed time, so that they can be removed one by one.
+    pub(super) fn has_fixed_faults(&self) -> bool {
+        self.preset.random_faults.is_empty() && self.preset.triggers.iter().all(|trigger| trigger.fault.is_none())
+    }
+
+    /// The same run up to its failure, with the `faults` that it has had, and without its story and its other expectations.
+    ///
+    /// A preset can't undo a fault after its end. In the first of the two cases such faults end with the run, and in the second they
+    /// last for good. Neither is sure to fail.
+    pub(super) fn trimmed(&self, faults: Vec<TimelineEntry>) -> [Self; 2] {
+        let Self { preset, failure, .. } = self;
         let is_missed = |expectation: &&Expectation| failure.kind == FailureKind::Expectation(expectation.to_string());
         let expectations: Vec<_> = preset.expectations.iter().find(is_missed).cloned().into_iter().collect();
         // What is expected of the end of a run would mean something else in a shorter one.
         let has_moment = failure.is_of_protocol() || expectations.iter().any(|expectation| expectation.time().is_some());
-        let whole = duration.unwrap_or_else(|| Plan::new(preset).default_duration());
+        let whole = Plan::new(preset).default_duration();
         let duration = if has_moment { whole.min(Duration::from_secs(failure.at.as_secs() + 1)) } else { whole };
 
         let preset = Preset {
-            timeline: run.faults.into_iter().filter(|entry| entry.at <= failure.at).collect(),
+            timeline: faults.into_iter().filter(|entry| entry.at <= failure.at).collect(),
             expectations,
             random_faults: Vec::new(),
             story: Vec::new(),
@@ -47,11 +62,17 @@ impl Case {
             measure_from: preset.measure_from.filter(|from| *from < duration),
             headline: None,
             stage: Vec::new(),
-            draws: Draws::default(),
             ..preset.clone()
         };
-        let premise = if failure.is_of_protocol() { BTreeSet::new() } else { run.scripted_times };
-        Self { preset, failure, premise }.ending_at(duration)
+        let ending = Self { preset, ..self.clone() };
+
+        let mut lasting = ending.clone();
+        for entry in &mut lasting.preset.timeline {
+            if entry.end().is_some_and(|end| end > duration) {
+                entry.fault.duration = None;
+            }
+        }
+        [ending.ending_at(duration), lasting.ending_at(duration)]
     }
 
     /// A fault that would end after the run ends with it. If it lasted for good, no program could recover from it.
@@ -62,6 +83,14 @@ impl Case {
             entry.fault.duration = entry.fault.duration.map(|duration| duration.min(end - entry.at));
         }
         self
+    }
+
+    /// Its preset as it is read from a file.
+    ///
+    /// # Errors
+    /// Without a fault, another one may have become a mistake.
+    pub(super) fn as_saved(&self) -> Result<Preset, PresetError> {
+        Preset::parse(&self.preset.name, &self.preset.to_toml())
     }
 
     /// Whether another failure means the same as this one.

@@ -32,6 +32,8 @@ const BUDGET: u64 = 3_000;
 const SEEDS: [Range<u64>; 3] = [0..2, 2..8, 8..24];
 /// What the title of a saved preset gets before its number of faults.
 const SHRUNK: &str = " (shrunk to ";
+const NOT_DETERMINISTIC: &str =
+    "The program isn't deterministic: look for a clock, unseeded random numbers, or state outside the program";
 
 /// The arguments of `rumormill cluster` with the same names describe most fields.
 pub(crate) struct Shrink<'a> {
@@ -49,6 +51,8 @@ pub(crate) struct Shrink<'a> {
 enum End {
     Minimal,
     NeedsRandomFaults,
+    /// The failure disappears when the faults get fixed times.
+    NeedsWholePreset,
     BudgetUsedUp,
     Interrupted,
 }
@@ -64,39 +68,46 @@ impl Shrink<'_> {
         let Some(first) = found? else { return Ok(report_no_failure(&search)) };
 
         let failed = self.preset.with_seed(first.preset.seed)?;
-        write_stdout(&format!("seed {} fails after {}: {}\n", failed.seed, first.faults(), first.failure.text));
+        let after = if first.has_fixed_faults() { format!(" after {}", first.faults()) } else { String::new() };
+        write_stdout(&format!("seed {} fails{after}: {}\n", failed.seed, first.failure.text));
         if let drawn @ [_, ..] = failed.draws.drawn() {
             write_stdout(&format!("  drawn: {}\n", drawn.join(", ")));
         }
 
         let began = Instant::now();
         search.runs = 0;
-        let (smallest, end) = if search.needs_random_faults(self.preset, self.duration, &first)? {
+        let (smallest, end) = if !first.has_fixed_faults() {
+            (first.clone(), End::NeedsWholePreset)
+        } else if search.needs_random_faults(self.preset, self.duration, &first)? {
             (first.clone(), End::NeedsRandomFaults)
         } else {
             minimize(&mut search, &first, self.duration.unwrap_or_else(|| Plan::new(&failed).default_duration()))?
         };
+
         let text = self.text_of(&smallest);
+        let replay = search.replay(&smallest, &text)?;
+        if replay == Replay::Passes {
+            write_stdout(&format!(
+                "No preset was saved, because the failure doesn't repeat with the same seed. {NOT_DETERMINISTIC}\n"
+            ));
+            return Ok(ExitCode::FAILURE);
+        }
         let path = save_as_new(Path::new(""), &format!("{}-shrunk", self.preset.name.trim_end_matches("-shrunk")), &text);
         let path = path.inspect_err(|_| write_stderr(format_args!("{text}"))).map_err(CliError::Runtime)?;
-        let replay = search.replay(&smallest, &text)?;
 
-        let took = format_duration(Duration::from_secs(began.elapsed().as_secs().max(1)));
-        let runs = plural(search.runs, "run", "runs");
         let conclusion = conclusion(&smallest, end, &replay);
-        write_stdout(&format!(
-            "shrunk from {} to {}, which took {runs} and {took}. {conclusion}\n",
-            first.size(),
-            smallest.size()
-        ));
-        for entry in &smallest.preset.timeline {
-            write_stdout(&format!("  {}\n", describe(entry)));
+        if end == End::NeedsWholePreset {
+            write_stdout(&format!("The preset was saved whole, with this seed. {conclusion}\n"));
+        } else {
+            let took = format_duration(Duration::from_secs(began.elapsed().as_secs().max(1)));
+            let runs = plural(search.runs, "run", "runs");
+            write_stdout(&format!(
+                "shrunk from {} to {}, which took {runs} and {took}. {conclusion}\n",
+                first.size(),
+                smallest.size()
+            ));
+            print_case(&smallest);
         }
-        write_stdout(&format!("  {}\n", smallest.failure.text));
-        write_stdout(&format!(
-            "It uses seed {}. Any loss, jitter or reordering on its links is unchanged.\n",
-            smallest.preset.seed
-        ));
         self.print_next_steps(&path);
         Ok(ExitCode::FAILURE)
     }
@@ -105,7 +116,7 @@ impl Shrink<'_> {
     fn text_of(&self, case: &Case) -> String {
         let title = case.preset.title.rsplit_once(SHRUNK).map_or(case.preset.title.as_str(), |(title, _)| title);
         let saved = Preset {
-            title: format!("{title}{SHRUNK}{})", case.faults()),
+            title: if case.has_fixed_faults() { format!("{title}{SHRUNK}{})", case.faults()) } else { title.to_owned() },
             about: format!("This run fails: {}", case.failure.text),
             needs_protocol: self.protocols.name().map(str::to_owned).or_else(|| case.preset.needs_protocol.clone()),
             ..case.preset.clone()
@@ -121,6 +132,14 @@ impl Shrink<'_> {
         let path = saved.to_string_lossy();
         write_stdout(&format!("To play it:\n  rumormill cluster {}{}\n", shell::quote(&path), self.protocols.arguments()));
     }
+}
+
+fn print_case(case: &Case) {
+    for entry in &case.preset.timeline {
+        write_stdout(&format!("  {}\n", describe(entry)));
+    }
+    write_stdout(&format!("  {}\n", case.failure.text));
+    write_stdout(&format!("It uses seed {}. Any loss, jitter or reordering on its links is unchanged.\n", case.preset.seed));
 }
 
 fn report_no_failure(search: &Search<'_>) -> ExitCode {
@@ -142,8 +161,7 @@ fn minimize(search: &mut Search<'_>, first: &Case, longest: Duration) -> Result<
         if search.runs >= BUDGET || search.is_cancelled() {
             return ControlFlow::Break(());
         }
-        // Without a fault, another one may have become a mistake.
-        let Ok(preset) = Preset::parse(&case.preset.name, &case.preset.to_toml()) else { return ControlFlow::Continue(None) };
+        let Ok(preset) = case.as_saved() else { return ControlFlow::Continue(None) };
         let seeds = distances.map(|distance| preset.seed.wrapping_add(distance));
         let progress = |runs| replace_line(&format!("shrinking: {size}; {runs} of at most {BUDGET} runs"));
         match search.first_failing(&preset, None, seeds, |failure| case.is_repeated_by(failure), progress) {
@@ -174,14 +192,9 @@ fn minimize(search: &mut Search<'_>, first: &Case, longest: Duration) -> Result<
 fn conclusion(case: &Case, end: End, replay: &Replay) -> String {
     let scripted = (case.preset.timeline.len() - case.optional().len()) as u64;
     let text = match (replay, end) {
-        (Replay::Varies, _) => {
-            "Warning: two replays of it differ, so the program isn't deterministic, and it may not fail again. Look for a clock, \
-             unseeded random numbers, or state outside the program"
-        }
-        (Replay::Passes, _) => {
-            "Warning: a replay of it doesn't fail. The program isn't deterministic, or the failure needs something that was left out"
-        }
+        (Replay::Varies, _) => return format!("Warning: two replays of it fail, but they differ. {NOT_DETERMINISTIC}"),
         (Replay::Interrupted, _) | (_, End::Interrupted) => "It was interrupted, so a smaller preset may exist",
+        (_, End::NeedsWholePreset) => "Its faults can't be removed one by one, because it passes once they have fixed times",
         (_, End::NeedsRandomFaults) => {
             "It keeps all faults, because without the random ones, runs that meet the expectation would miss it too"
         }

@@ -5,6 +5,7 @@ use super::case::Case;
 use crate::error::CliError;
 use crate::program::Protocols;
 use rumormill_node::shared_sort::SharedSort;
+use rumormill_scenario::preset::TimelineEntry;
 use rumormill_scenario::state::model::RunFailure;
 use rumormill_scenario::{Plan, Preset};
 use std::num::NonZeroUsize;
@@ -27,8 +28,9 @@ pub(super) struct Search<'a> {
 #[derive(PartialEq, Eq)]
 pub(super) enum Replay {
     Fails,
+    /// At least one run doesn't fail.
     Passes,
-    /// Two runs with the same seed differ.
+    /// Both runs fail, but they differ.
     Varies,
     Interrupted,
 }
@@ -49,8 +51,8 @@ impl Search<'_> {
         }
     }
 
-    /// Runs a preset with these seeds, until one has a failure that `is_wanted`. Neither
-    /// the result nor the count of runs depends on how many take place at a time.
+    /// Runs a preset with these seeds, until one has a failure that `is_wanted`. The case that it returns has been seen to fail. Neither
+    /// that nor the count of runs depends on how many take place at a time.
     pub(super) fn first_failing(
         &mut self,
         preset: &Preset,
@@ -79,11 +81,28 @@ impl Search<'_> {
                 // That of a protocol is the one that `--seeds` names.
                 let wanted = run.failures.iter().filter(|failure| is_wanted(failure));
                 if let Some(failure) = wanted.min_by_key(|failure| !failure.is_of_protocol()).cloned() {
-                    return Ok(Some(Case::new(&batch[position], duration, run, failure)));
+                    let case = Case::as_run(&batch[position], duration, &run, failure);
+                    return self.trim(case, run.faults).map(Some);
                 }
             }
         }
         Ok(None)
+    }
+
+    /// A [trimmed](Case::trimmed) form of a case if one fails too, and otherwise the case itself.
+    fn trim(&mut self, case: Case, faults: Vec<TimelineEntry>) -> Result<Case, CliError> {
+        for trimmed in case.trimmed(faults) {
+            let Ok(preset) = trimmed.as_saved() else { continue };
+            let run = self.simulate(&preset, None)?;
+            if !run.is_complete {
+                break;
+            }
+            self.runs += 1;
+            if let Some(failure) = run.failures.into_iter().find(|failure| case.is_repeated_by(failure)) {
+                return Ok(Case { failure, ..trimmed });
+            }
+        }
+        Ok(case)
     }
 
     /// Whether a run that meets the expectation of this case misses it once its random faults are gone. The expectation then counts
@@ -113,15 +132,16 @@ impl Search<'_> {
         let preset = Preset::parse(&case.preset.name, text)?;
         let first = self.simulate(&preset, None)?;
         let second = self.simulate(&preset, None)?;
+        let both_fail = [&first, &second].iter().all(|run| run.failures.iter().any(|failure| case.is_repeated_by(failure)));
 
         Ok(if !first.is_complete || !second.is_complete {
             Replay::Interrupted
+        } else if !both_fail {
+            Replay::Passes
         } else if first.report.trace_hash != second.report.trace_hash || first.line != second.line {
             Replay::Varies
-        } else if first.failures.iter().any(|failure| case.is_repeated_by(failure)) {
-            Replay::Fails
         } else {
-            Replay::Passes
+            Replay::Fails
         })
     }
 }

@@ -123,6 +123,29 @@ fn program_that_is_not_deterministic_is_exposed() {
 }
 
 #[test]
+fn saved_preset_fails_even_if_that_takes_a_fault_that_outlasts_the_run() {
+    for fault in ["pause = 'n2'", "kill = 'n2'", "partition = ['n0..n1', 'n2']"] {
+        let preset = format!(
+            "timeline = [{{ every = '3s', until = '4s', fault = {{ {fault}, for = '2m' }} }}]\n\
+             expect = [{{ what = 'connected', nodes = 'n0', at_least = 2 }}]"
+        );
+        let folder = Folder::new(&preset, "");
+        let (code, output, errors) = folder.run("cluster test.toml --seeds 1..20 --set duration=20s --shrink");
+        assert!(code == Some(1) && faults(&output).len() == 1, "{fault}: {output}{errors}");
+        assert_eq!(folder.run("cluster test-shrunk.toml --headless").0, Some(1), "{fault}: {output}");
+    }
+}
+
+#[test]
+fn failure_that_does_not_repeat_is_not_saved() {
+    let fails_once = r#"*'"start"'*) [ -e failed ] || { touch failed; echo '{"do":"fail","text":"once"}'; } ;;"#;
+    let folder = Folder::new(RANDOM_FAULTS, fails_once);
+    let (code, output, errors) = folder.cluster("--shrink");
+    assert!(code == Some(1) && output.contains("No preset was saved"), "{output}{errors}");
+    assert!(!folder.0.path().join("test-shrunk.toml").exists());
+}
+
+#[test]
 fn messages_are_in_recordings_and_in_the_page_of_a_failed_run() {
     let folder = Folder::new("timeline = [{ at = '2s', fault = { restart = 'n1' } }]", COUNTS_STARTS);
     let trace = |flags| folder.cluster(flags).1.lines().find_map(|line| Some(line.split_once(", trace ")?.1.to_owned())).unwrap();
