@@ -12,7 +12,8 @@
 #![cfg_attr(not(feature = "tcp"), doc = "// Needs the feature `tcp`.")]
 //! ```
 //!
-//! `examples/payment.rs` has two nodes that pay each other, and `examples/simulation.rs` a hundred simulated ones.
+//! `examples/payment.rs` has two nodes that pay each other, and `examples/simulation.rs` a hundred simulated ones. To test your own
+//! [`Protocol`] under faults, see `ProtocolTest` in the crate `rumormill-scenario`.
 //!
 //! # Drivers
 //!

@@ -1,5 +1,57 @@
 //! Runs a preset against a network of nodes, and follows what happens.
 //!
+//! # Test a protocol
+//!
+//! [`ProtocolTest`] runs your [`Protocol`](rumormill_node::Protocol) on simulated nodes, while the preset `chaos` partitions, kills and
+//! pauses them. In this one, the first node picks a number, and all nodes must agree on it:
+//!
+//! ```
+//! use rumormill_node::{NodeId, Protocol, ProtocolContext};
+//! use rumormill_scenario::ProtocolTest;
+//!
+//! # /*
+//! #[test]
+//! # */
+//! fn all_nodes_learn_the_same_number() {
+//!     ProtocolTest::new(|| PickNumber).run(1..=20);
+//! }
+//!
+//! struct PickNumber;
+//!
+//! impl Protocol for PickNumber {
+//!     fn name(&self) -> &'static str {
+//!         "pick-number"
+//!     }
+//!
+//!     fn on_start(&mut self, cx: &mut ProtocolContext<'_>) {
+//!         if cx.id() == cx.members()[0] && cx.stored("number").is_none() {
+//!             let number = cx.random(1_000).to_string();
+//!             cx.store("number", number).unwrap();
+//!         }
+//!     }
+//!
+//!     fn on_peer_connected(&mut self, cx: &mut ProtocolContext<'_>, peer: NodeId) {
+//!         if let Some(number) = cx.stored("number") {
+//!             cx.send(peer, "number", number.to_vec());
+//!         }
+//!     }
+//!
+//!     fn on_message(&mut self, cx: &mut ProtocolContext<'_>, _from: NodeId, _kind: &str, data: &[u8]) {
+//!         cx.agree("the number", &String::from_utf8_lossy(data));
+//!     }
+//! }
+//! # all_nodes_learn_the_same_number();
+//! ```
+//!
+//! Remove `&& cx.stored("number").is_none()`, and the first node picks another number after a crash. The test then fails, and names
+//! the seed:
+//!
+//! ```text
+//! FAILURE
+//! ```
+//!
+//! # Run a preset
+//!
 //! ```
 //! use rumormill_scenario::state::model::UserCommand;
 //! use rumormill_scenario::{NodeFactory, Plan, Preset, RunSettings, ScenarioRunner, SimulationBackend};
@@ -36,6 +88,7 @@
 //! | [`run`] | the runner, the fault scheduler, adversaries and backends |
 //! | [`recording`] | records and replays runs |
 //! | [`report`] | the results of a run as files |
+//! | `protocol_test` | [`ProtocolTest`] |
 //! | [`class`] | nodes on other machines that join a common dashboard |
 //!
 //! Without the feature `tcp` there are only simulations, and the crate compiles to WebAssembly.
@@ -48,6 +101,7 @@ mod compat;
 pub mod limits;
 pub mod measure;
 pub mod preset;
+mod protocol_test;
 pub mod recording;
 pub mod report;
 pub mod run;
@@ -64,6 +118,7 @@ pub use preset::{
     Nodes, Payment, Plan, Preset, PresetError, Profile, Relay, SHARED_TABLES, Scene, Seal, Settings, SharedKey, SyncMode,
     TrafficRate, TransactionRelay, Tuning, What, preset_change, read_fault, schema,
 };
+pub use protocol_test::ProtocolTest;
 pub use run::{
     Action, Backend, CommandRequest, NodeAction, NodeCommand, NodeFactory, NodePlan, Readers, RunListener, RunSettings,
     SavePreset, SavedNetwork, ScenarioRunner, SimulationBackend, clock_lead, genesis_spec, node_command, node_keys, node_seed,

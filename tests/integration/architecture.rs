@@ -42,8 +42,21 @@ fn modules_have_one_style_and_folders_say_what_they_do() {
 }
 
 /// The modules of `rumormill-scenario`. Each uses only those before it.
-const SCENARIO: [&str; 12] =
-    ["limits", "values", "catalogue", "topology", "preset", "state", "measure", "run", "recording", "report", "class", "testing"];
+const SCENARIO: [&str; 13] = [
+    "limits",
+    "values",
+    "catalogue",
+    "topology",
+    "preset",
+    "state",
+    "measure",
+    "run",
+    "recording",
+    "report",
+    "protocol_test",
+    "class",
+    "testing",
+];
 
 /// The same for `rumormill-ui`.
 const UI: [&str; 11] = ["style", "view_id", "keys", "canvas", "state", "widgets", "input", "panels", "views", "app", "terminal"];

@@ -61,6 +61,10 @@ use world::{PORT, World};
 const AGENT: &str = "rumormill/0.1.0";
 
 /// A network of nodes in virtual time.
+///
+/// It judges nothing: a protocol's [`agree`](crate::ProtocolContext::agree) and [`fail`](crate::ProtocolContext::fail) are only
+/// events here, so a violation goes unnoticed. To test a protocol, use `ProtocolTest` from the crate `rumormill-scenario`, whose first
+/// page has an example. It injects faults, and fails the test with the seed.
 pub struct Simulation {
     now: Time,
     started: Time,
