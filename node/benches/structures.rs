@@ -23,7 +23,7 @@ fn id(number: u64) -> Hash256 {
 }
 
 /// Runs an operation and its reference alternately, and prints the medians in millions per second.
-fn compare(name: &str, mut operation: impl FnMut(u64), mut reference: impl FnMut(u64), target: u64) {
+fn compare(name: &str, mut operation: impl FnMut(u64), mut reference: impl FnMut(u64)) {
     let operations = if std::env::args().any(|argument| argument == "--test") { 1_000 } else { OPERATIONS };
     let time = |run: &mut dyn FnMut(u64), round: usize| {
         let first = round as u64 * operations;
@@ -40,7 +40,7 @@ fn compare(name: &str, mut operation: impl FnMut(u64), mut reference: impl FnMut
         rates.sort_unstable_by(f64::total_cmp);
         rates[ROUNDS / 2]
     });
-    println!("{name:<16} {rate:>7.1} M/s, reference {reference:>7.1} M/s, ratio {:.2}, target {target} M/s", rate / reference);
+    println!("{name:<16} {rate:>7.1} M/s, reference {reference:>7.1} M/s, ratio {:.2}", rate / reference);
 }
 
 fn main() {
@@ -48,7 +48,7 @@ fn main() {
     let (mut set, mut order) = (HashSet::new(), VecDeque::new());
     // Half of the ids are known.
     compare(
-        "seen-set",
+        "deduplication",
         |number| {
             black_box(seen.insert(&id(number / 2).0));
         },
@@ -61,7 +61,6 @@ fn main() {
                 }
             }
         },
-        25,
     );
 
     let (mut bucket, mut other) = (TokenBucket::default(), TokenBucket::default());
@@ -75,7 +74,6 @@ fn main() {
         |_| {
             black_box(other.take(1, &RATE, Time(start.elapsed().as_micros() as u64)));
         },
-        100,
     );
 
     let (mut pacer, mut other) = (Pacer::new(Some(1 << 30)), Pacer::new(Some(1 << 30)));
@@ -88,7 +86,6 @@ fn main() {
         "bandwidth limit",
         |number| check(&mut pacer, Time(number / 64)),
         |_| check(&mut other, Time(start.elapsed().as_micros() as u64)),
-        100,
     );
 
     let (mut outbox, mut heap) = (Outbox::new(), BinaryHeap::new());
@@ -106,6 +103,5 @@ fn main() {
             heap.push((number % 4, u64::MAX - number));
             black_box(heap.pop());
         },
-        100,
     );
 }
