@@ -22,6 +22,8 @@ fn script_of_the_guide_finds_the_same_balance() {
     shell
         .current_dir(home.path())
         .env_clear()
+        // Where `scripts/coverage` collects its counters.
+        .envs(std::env::vars_os().filter(|(name, _)| name == "LLVM_PROFILE_FILE"))
         .env("HOME", home.path())
         .env("PATH", format!("{}:/usr/bin:/bin", programs.display()));
     // A script that fails must not leave its cluster behind.
