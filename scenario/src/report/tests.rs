@@ -204,9 +204,9 @@ fn all_fields_are_documented() {
             [""; 0],
             "not in the section {name:?} of docs/reference/reports.md"
         );
-        // A short run leaves out no blocks, and this preset draws nothing.
-        let unknown =
-            documented.difference(&actual).filter(|field| !["first", "last", "lost", "drawn"].contains(&field.as_str()));
+        // A short run leaves out no blocks, and this preset draws nothing and has no adversary.
+        let absent = ["first", "last", "lost", "drawn", "bans"];
+        let unknown = documented.difference(&actual).filter(|field| !absent.contains(&field.as_str()));
         assert_eq!(unknown.collect::<Vec<_>>(), [""; 0], "reports have no such fields in {name:?}");
     }
     // Small objects are described in the rows of their names.

@@ -287,9 +287,9 @@ fn size_and_limit_of_a_subnet_can_be_set() {
     small.restore(&large.to_saved(Vec::new()), false, NOW);
     assert_eq!((small.index.new.len(), small.tried()), (16, 3), "a smaller book keeps the addresses that have answered");
 
-    for n in 100..110 {
-        small.note_inbound(apart(n), id(n), NOW + HOUR);
-        small.answered(apart(n), NOW + HOUR);
+    let kept: Vec<_> = small.entries.keys().copied().collect();
+    for address in kept {
+        reach(&mut small, address, NOW + HOUR);
         bounds_hold(&small);
     }
     assert_eq!(small.tried(), 4);
