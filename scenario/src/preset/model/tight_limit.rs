@@ -1,22 +1,17 @@
 //! Estimates how many unrequested messages honest nodes send, to warn about limits under which they would ban each other.
 
 use super::tuning::Tuning;
-use crate::limits::BURST_SECONDS;
 use rumormill_node::proto::Config;
 
-/// A block is announced and accepted, and its receiver may ask for its parent or its transactions.
-const MESSAGES_PER_BLOCK: f64 = 3.0;
-/// A peer announces its own batch of transactions, and requests those of ours.
-const MESSAGES_PER_BATCH: f64 = 2.0;
-/// Blocks and payments come at random, so some seconds are much busier than the mean.
-const MARGIN: f64 = 2.0;
+/// A peer passes a block on, and confirms that it has accepted one.
+const MESSAGES_PER_BLOCK: f64 = 2.0;
 
 /// A key of `[relay]` whose value leaves too little room for honest peers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct TightLimit {
     pub key: &'static str,
-    /// The lowest value that is safe.
+    /// The lowest value that leaves room for all of their messages.
     pub needed: u64,
 }
 
@@ -28,19 +23,15 @@ impl Tuning {
 
         let intervals = [timing.ping, timing.peer_exchange, timing.gossip.0, timing.lookup];
         let periodic: f64 = intervals.iter().map(|interval| interval.as_secs_f64().recip()).sum();
-        let batches = payments_per_second.min(timing.announce.as_secs_f64().recip());
-        let mean = periodic + blocks_per_second * MESSAGES_PER_BLOCK + batches * MESSAGES_PER_BATCH;
-        let rate = (mean * MARGIN).ceil() as u64;
+        // A peer either announces a batch of transactions or requests it. Those that it sends in full have a limit of their own.
+        let most_batches = if config.relay.push_transactions { 0.0 } else { timing.announce.as_secs_f64().recip() };
+        let batches = payments_per_second.min(most_batches);
+        let needed = (periodic + blocks_per_second * MESSAGES_PER_BLOCK + batches).ceil() as u64;
 
-        let Self { relay, .. } = self;
-        if relay.message_rate.is_some() && config.limits.message_rate < rate {
-            return Some(TightLimit { key: "message_rate", needed: rate });
-        }
-        let burst = rate * BURST_SECONDS;
-        if relay.message_burst.is_some() && config.limits.message_burst < burst {
-            return Some(TightLimit { key: "message_burst", needed: burst });
-        }
-        None
+        // A second's worth of messages can arrive at once.
+        let limits = [("message_rate", self.relay.message_rate), ("message_burst", self.relay.message_burst)];
+        let (key, _) = limits.into_iter().find(|(_, limit)| limit.is_some_and(|limit| u64::from(limit) < needed))?;
+        Some(TightLimit { key, needed })
     }
 }
 
@@ -55,19 +46,19 @@ mod tests {
 
     #[test]
     fn warning_begins_just_below_the_safe_value() {
-        assert_eq!(warnings(&["relay.message_rate = 12", "relay.message_burst = 60"]), "");
+        assert_eq!(warnings(&["relay.message_rate = 4", "relay.message_burst = 4"]), "");
 
-        let rate = warnings(&["relay.message_rate = 11"]);
-        assert!(rate.contains("ban each other") && rate.contains("at least 12"), "{rate}");
-        let burst = warnings(&["relay.message_burst = 59"]);
-        assert!(burst.contains("`message_burst`") && burst.contains("at least 60"), "{burst}");
+        for key in ["message_rate", "message_burst"] {
+            let warning = warnings(&[&format!("relay.{key} = 3")]);
+            assert!(warning.contains(&format!("`{key}` is so low")) && warning.contains("at least 4"), "{warning}");
+        }
     }
 
     #[test]
     fn busier_network_needs_higher_limits() {
-        assert_eq!(warnings(&["relay.message_rate = 20"]), "");
+        assert_eq!(warnings(&["relay.message_rate = 10"]), "");
         for change in ["traffic.transactions_per_second = 50", "nodes.mining.block_time = '200ms'", "timing.ping = '100ms'"] {
-            assert!(warnings(&["relay.message_rate = 20", change]).contains("ban each other"), "{change}");
+            assert!(warnings(&["relay.message_rate = 10", change]).contains("ban each other"), "{change}");
         }
     }
 }

@@ -19,6 +19,7 @@ use std::time::Duration;
 mod conversations;
 mod edits;
 mod lasting;
+mod message_limits;
 mod network;
 mod payments;
 mod save;
