@@ -241,6 +241,20 @@ fn missed_expectation_is_a_row_and_an_exit_code() {
     }
 }
 
+#[test]
+fn spammer_lasts_longer_the_more_messages_are_allowed() {
+    let directory = tempfile::tempdir().unwrap();
+    let mut command = rumormill();
+    command.current_dir(directory.path());
+    command.args(["sweep", "spam", "--vary", "relay.message_rate=100,500,9000", "--seeds", "1", "--set", "duration=10s"]);
+    let (_, output, errors) = run(command);
+    assert!(output.contains("first ban"), "{output}{errors}");
+
+    let times = column(directory.path(), "runs.csv", "bans_first_us");
+    let times: Vec<Option<u64>> = times.iter().map(|time| time.parse().ok()).collect();
+    assert!(matches!(times[..], [Some(strict), Some(lenient), None] if strict < lenient), "{times:?}");
+}
+
 /// A limit for the size of files takes the place of a full disk.
 #[cfg(unix)]
 #[test]
