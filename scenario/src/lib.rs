@@ -47,7 +47,9 @@
 //! the seed:
 //!
 //! ```text
-//! FAILURE
+//! seed 2 of chaos fails: the number is 107 on n1 at 349ms, but 51 on n1 at 10s 44ms
+//! drawn: nodes.count = 3, links.jitter = "20ms", links.loss = "20%", ...
+//! To repeat only this run, call `.run([2])`
 //! ```
 //!
 //! # Run a preset
