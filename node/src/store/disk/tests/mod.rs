@@ -1,9 +1,9 @@
 mod crash;
 
-use crate::chain::{BlockId, ChainId, ChainSpec, Ledger};
+use crate::chain::{BlockId, ChainId, ChainSpec, Ledger, Snapshot};
 use crate::store::fixture::{Chain, check, spec};
 use crate::store::limits::{CHAIN_FILE, FORMAT};
-use crate::store::{DiskStore, MemoryStore, Store, StoreError};
+use crate::store::{Batch, DiskStore, MemoryStore, Store, StoreError};
 use std::path::Path;
 
 fn open(path: &Path) -> DiskStore {
@@ -31,6 +31,64 @@ fn stores_load_what_was_committed() {
     }
 }
 
+/// The heights of the chain's blocks that a store has in full.
+fn stored_heights(store: &mut DiskStore, chain: &Chain) -> Vec<usize> {
+    (1..chain.ids.len()).filter(|height| store.block(&chain.ids[*height]).unwrap().is_some()).collect()
+}
+
+#[test]
+fn pruning_removes_old_blocks_of_all_branches_and_keeps_their_headers() {
+    let directory = tempfile::tempdir().unwrap();
+    let mut chain = Chain::new();
+    let mut fork = chain.fork(5);
+    let mut store = open(directory.path());
+    store.commit(&fork.batch()).unwrap();
+    store.commit(&chain.batch_of(5)).unwrap();
+
+    store.commit(&Batch { first_block: 3, ..chain.batch() }).unwrap();
+    store.commit(&Batch { first_block: 5, ..chain.batch() }).unwrap();
+    drop(store);
+
+    let mut store = open(directory.path());
+    assert_eq!(stored_heights(&mut store, &chain), [5, 6, 7]);
+    assert!(store.block(&fork.ids[1]).unwrap().is_none());
+    let checked = store.check(|_, _| {}).unwrap();
+    assert_eq!((checked.height, checked.blocks, checked.missing), (7, 3, 5));
+}
+
+#[test]
+fn chain_can_start_from_a_snapshot_and_get_its_old_blocks_later() {
+    let directory = tempfile::tempdir().unwrap();
+    let mut chain = Chain::new();
+    let history = chain.batch_of(4);
+    let headers = history.blocks.iter().map(|block| block.header).collect();
+    let snapshot = Some(Snapshot { id: history.tip, state: history.state.clone() });
+    open(directory.path()).commit(&Batch { headers, snapshot, first_block: 5, ..chain.batch() }).unwrap();
+
+    let mut store = open(directory.path());
+    let stored = store.load().unwrap().unwrap();
+    assert_eq!((stored.headers.len(), stored.first_block), (5, 5));
+    assert_eq!(stored.snapshot.unwrap().state.root(), history.state.root());
+    assert_eq!(stored_heights(&mut store, &chain), [5]);
+
+    store.commit(&Batch::new(history.blocks, stored.tip, stored.state)).unwrap();
+    assert_eq!(check(&mut store), Some((chain.ids[5], 5)));
+}
+
+#[test]
+fn newer_snapshot_replaces_the_stored_one() {
+    let directory = tempfile::tempdir().unwrap();
+    let mut chain = Chain::new();
+    for _ in 0..3 {
+        let batch = chain.batch_of(2);
+        let snapshot = Snapshot { id: batch.tip, state: batch.state.clone() };
+        open(directory.path()).commit(&Batch { snapshot: Some(snapshot.clone()), ..batch }).unwrap();
+
+        let stored = open(directory.path()).load().unwrap().unwrap().snapshot.unwrap();
+        assert_eq!((stored.id, stored.state.root()), (snapshot.id, snapshot.state.root()));
+    }
+}
+
 #[test]
 fn final_block_stays_until_it_is_cleared() {
     let directory = tempfile::tempdir().unwrap();
@@ -38,7 +96,7 @@ fn final_block_stays_until_it_is_cleared() {
     store.commit(&chain.batch_of(3)).unwrap();
     assert_eq!(store.clear_finality().unwrap(), None);
     let finalized = Some(chain.ids[2]);
-    store.commit(&crate::store::Batch { finalized, ..chain.batch() }).unwrap();
+    store.commit(&Batch { finalized, ..chain.batch() }).unwrap();
     store.commit(&chain.batch()).unwrap();
     drop(store);
     let mut store = open(directory.path());
@@ -54,7 +112,7 @@ fn data_of_protocols_is_changed_key_by_key() {
     let first = [key("raft", "term"), key("raft", "vote"), key("other", "term")].map(|key| (key, Some(vec![1])));
     let second = [(key("raft", "term"), Some(vec![2])), (key("raft", "vote"), None)];
     for protocols in [first.into(), second.into(), [].into()] {
-        store.commit(&crate::store::Batch { protocols, ..chain.batch() }).unwrap();
+        store.commit(&Batch { protocols, ..chain.batch() }).unwrap();
     }
     drop(store);
     let stored = open(directory.path()).load().unwrap().unwrap().protocols;
@@ -101,7 +159,7 @@ fn chain_of_genesis_alone_is_stored() {
     let directory = tempfile::tempdir().unwrap();
     let (genesis, state) = spec().genesis();
     let mut store = open(directory.path());
-    store.commit(&crate::store::Batch::new(Vec::new(), genesis.id(), state)).unwrap();
+    store.commit(&Batch::new(Vec::new(), genesis.id(), state)).unwrap();
     drop(store);
     let stored = open(directory.path()).load().unwrap().unwrap();
     assert_eq!((stored.headers.len(), stored.tip), (0, genesis.id()));
@@ -313,7 +371,7 @@ fn commit_to_a_real_full_disk_can_be_retried() {
 #[test]
 fn payments_are_stored_with_the_batch_even_without_a_block() {
     use crate::chain::{Payment, PaymentChanges, PaymentStatus, StoredPayments};
-    use crate::store::Batch;
+    use Batch;
     let (directory, spec) = (tempfile::tempdir().unwrap(), ChainSpec::lab());
     let [first, second, other] = [0, 1, 2].map(|nonce| crate::testing::chain::pay(0, nonce, 5, 1));
     let payment =
