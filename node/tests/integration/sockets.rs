@@ -46,6 +46,29 @@ async fn new_node_synchronizes_with_a_miner() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn peer_returns_after_a_disconnect_and_after_its_ban_is_lifted() {
+    let lab = Lab::new();
+    let (node, events) = lab.start(1, &[], false).await;
+    let (peer, peer_events) = lab.start(2, &[address(&node)], false).await;
+    let new_peer = |event: &Event| matches!(event, Event::NewPeer { .. }).then_some(());
+    events.find("the peer", new_peer).await;
+
+    let seen = events.count();
+    node.disconnect(peer.id()).await.unwrap();
+    events.find_after(seen, "its return", new_peer).await;
+
+    node.ban(peer.id(), Some(TIMEOUT * 10)).await.unwrap();
+    assert_eq!(node.peers().await.unwrap(), []);
+    let seen = events.count();
+    node.unban(peer.id()).await.unwrap();
+    node.connect(address(&peer)).await.unwrap();
+    events.find_after(seen, "its return after the ban", new_peer).await;
+
+    stop(peer, &peer_events).await;
+    stop(node, &events).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn three_nodes_converge_and_relay_a_transaction() {
     let lab = Lab::new();
     let (first, one) = lab.start(1, &[], true).await;

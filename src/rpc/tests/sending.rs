@@ -64,3 +64,17 @@ async fn mistakes_in_a_delivery_are_named() {
     }
     server.stop().await;
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn message_without_a_receipt_needs_a_connected_peer() {
+    let server = Server::start_with(patient()).await;
+    let peer = peer_of(&server).await;
+    let client = server.client().await;
+    let message = json!({ "peer": peer.id(), "protocol": "chat", "kind": "line", "data": "hello" });
+    assert_eq!(client.call::<Value>("net_send", message.clone()).await.unwrap(), true);
+
+    client.call::<Value>("net_ban", json!({ "peer": peer.id() })).await.unwrap();
+    let error = client.call::<Value>("net_send", message).await.unwrap_err().to_string();
+    assert!(error.contains("is not connected"), "{error}");
+    server.stop().await;
+}

@@ -57,3 +57,46 @@ impl SimulatedClients {
         }
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::chain::{AccountId, ChainSpec, KeyPair, Transfer};
+    use crate::proto::Config;
+    use crate::store::MemoryStore;
+    use std::sync::Arc;
+
+    /// Serves the clients until a request has its answer.
+    async fn answer<T>(clients: &mut SimulatedClients, simulation: &mut Simulation, request: impl Future<Output = T>) -> T {
+        let mut request = std::pin::pin!(request);
+        loop {
+            tokio::select! {
+                result = &mut request => return result,
+                () = tokio::task::yield_now() => clients.serve(simulation),
+            }
+        }
+    }
+
+    #[tokio::test]
+    async fn clients_query_and_pay_until_their_node_is_killed() {
+        let spec = Arc::new(ChainSpec::lab());
+        let keys = KeyPair::from_seed([1; 32]);
+        let mut clients = SimulatedClients::default();
+        let client = clients.client(0, keys.node_id());
+        let mut simulation = Simulation::new(Arc::clone(&spec), 1);
+        simulation.add(Config::default(), keys, Box::new(MemoryStore::new())).unwrap();
+
+        let faucet = ChainSpec::lab_faucet();
+        let transfer =
+            Transfer { chain: spec.chain, from: faucet.account_id(), to: AccountId([7; 32]), amount: 5, fee: 1, nonce: 0 };
+        let payment = transfer.sign(&faucet);
+        assert_eq!(answer(&mut clients, &mut simulation, client.submit(payment)).await, Ok(payment.id()));
+        assert_eq!(answer(&mut clients, &mut simulation, client.mempool()).await, Ok(vec![payment]));
+
+        let without_coins = answer(&mut clients, &mut simulation, client.transfer(transfer.to, 5, 1)).await;
+        assert!(matches!(without_coins, Err(RequestError::Rejected(_))), "{without_coins:?}");
+
+        simulation.kill(0);
+        assert_eq!(answer(&mut clients, &mut simulation, client.peers()).await, Err(RequestError::Stopped));
+    }
+}

@@ -87,6 +87,21 @@ fn lookup_finds_the_record_of_a_node() {
 }
 
 #[test]
+fn forged_record_in_an_answer_costs_reputation_and_voids_the_rest() {
+    let (mut fixture, mut discovery) = start(Config::default());
+    let peer = fixture.add_peer(1, Direction::Inbound);
+    discovery.look_up(&mut fixture.cx, &mut fixture.peers, peer_keys(9).node_id());
+    let [query] = &fixture.take_sent(peer)[..] else { panic!("one query to the only peer") };
+    let Message::FindNode { nonce, .. } = **query else { panic!("{query:?}") };
+
+    let clock = fixture.cx.clock() / 1_000;
+    let record = |n| NodeRecord::sign(&peer_keys(n), fixture.cx.chain, &fixture.cx.genesis, address(n), clock);
+    let records = vec![NodeRecord { port: 1, ..record(8) }, record(9)];
+    discovery.on_nodes(&mut fixture.cx, &mut fixture.peers, peer, &Message::Nodes { nonce, own: None, records });
+    assert_eq!((fixture.reputation(&peer_keys(1).node_id()), discovery.book.len()), (-1_000, 0));
+}
+
+#[test]
 fn unreachable_seed_is_reported_once() {
     let mut config = Config::default();
     config.discovery.dns_seeds = vec!["seed.example:9000".to_owned()];

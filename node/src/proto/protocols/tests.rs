@@ -125,13 +125,18 @@ fn protocols_exchange_messages() {
         simulation.restart(place).unwrap();
     }
     simulation.run_for(2 * SECOND);
+    for (to, data) in [(0, vec![4]), (0, vec![0; MAX_DATA + 1]), (9, vec![5])] {
+        let to = keys(to).node_id();
+        simulation.command(1, Command::Send { to, protocol: "recorder".to_owned(), kind: "by hand".to_owned(), data });
+    }
+    simulation.run_for(SECOND);
     simulation.kill(1);
     simulation.run_for(SECOND);
     let log = logs[0].lock().unwrap().clone();
     assert_eq!(log[..3], ["start", "peer", "timer 7"]);
     let mut rest = log[3..].to_vec();
     rest.sort_unstable();
-    assert_eq!(rest, ["answer [1]", "hello [0]", "no peer", "published short [2]"]);
+    assert_eq!(rest, ["answer [1]", "by hand [4]", "hello [0]", "no peer", "published short [2]"]);
 }
 
 /// Delivers a message to the node with number 1, and reports the results.

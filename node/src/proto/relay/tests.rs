@@ -3,7 +3,7 @@ use crate::chain::{Hash256, Ledger, Mempool, Transaction};
 use crate::proto::limits::{FULL_LINKS, LATE_ANNOUNCEMENT, TRANSACTION_REQUEST};
 use crate::proto::payments::{Origin, Payments};
 use crate::proto::testing::{Fixture, peer_keys};
-use crate::proto::{Config, Direction, DropReason, Event, Output};
+use crate::proto::{Config, Direction, DropReason, Event, Output, SubmitError};
 use crate::testing::chain::{Builder, easy_spec, pay};
 use crate::wire::{Capabilities, Message, MessageKind};
 
@@ -218,6 +218,21 @@ fn submitted_transaction_ends_a_pending_request() {
     assert_eq!(fixture.peers.get(&connection(1)).unwrap().relay.requested, 1);
     relay.submit(&mut fixture.cx, &mut fixture.peers, transaction);
     assert_eq!(fixture.peers.get(&connection(1)).unwrap().relay.requested, 0);
+}
+
+#[test]
+fn transaction_is_refused_while_too_many_are_being_checked() {
+    let (mut fixture, mut relay, _, _) = fixture(0);
+    relay.checking.insert(u64::MAX, (None, vec![TxId::default(); TRANSACTIONS_CHECKING - 1]));
+    let last = pay(0, 0, 5, 1);
+    let excess = pay(1, 0, 5, 1);
+    fixture.take_events();
+
+    relay.submit(&mut fixture.cx, &mut fixture.peers, last);
+    relay.submit(&mut fixture.cx, &mut fixture.peers, excess);
+    assert_eq!(relay.checking(), TRANSACTIONS_CHECKING);
+    assert_eq!(fixture.take_events(), [Event::TransactionRejected { id: excess.id(), reason: SubmitError::Overloaded }]);
+    assert!(relay.inventory.holders(&excess.id()).is_none(), "a later announcement is requested again");
 }
 
 /// Selecting the best transactions takes long if there are many.

@@ -2,6 +2,7 @@
 
 use super::*;
 use crate::chain::{BlockError, MiningJob, ValidationJob, Verdict};
+use crate::proto::limits::{ANSWER_TIMEOUT, LONGEST_MESSAGE};
 
 /// The validation jobs that a message leads to. They are not run.
 fn jobs(test: &mut TestNode, from: u64, message: Message) -> Vec<ValidationJob> {
@@ -111,4 +112,28 @@ fn accepted_block_counts_once_for_each_peer() {
     }
     let accepted = test.events.iter().filter(|event| matches!(event, Event::BlockAccepted { .. }));
     assert_eq!(accepted.count(), 2);
+}
+
+#[test]
+fn long_messages_excuse_a_missing_answer_only_for_a_while() {
+    let mut test = TestNode::new(Config { timing: Timing { pong: 600 * SECOND, ..Timing::LAB }, ..Config::default() });
+    test.complete_handshake(1);
+    let began = test.now;
+    test.receive(1, headers(&chain_of(&test, 1), false));
+    for _ in 0..2 * ANSWER_TIMEOUT.as_secs() {
+        test.receive(1, Message::Heartbeat);
+        test.wait(SECOND);
+    }
+
+    while !test.was_closed(1) && test.now.since(began) < 3 * LONGEST_MESSAGE {
+        test.handle(Input::ReceivedChunk { connection: connection(1) });
+        for message in test.take_sent(1) {
+            if let Message::Ping { nonce, .. } = *message {
+                test.receive(1, Message::Pong { nonce, time: 0 });
+            }
+        }
+        test.wait(SECOND);
+    }
+    assert_eq!(test.closed, [(connection(1), CloseReason::Abrupt(DisconnectReason::FrameTimeout))]);
+    assert!(test.now.since(began) >= LONGEST_MESSAGE);
 }

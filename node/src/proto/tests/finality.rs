@@ -2,7 +2,7 @@
 
 use super::*;
 use crate::chain::{Header, RefusalReason};
-use crate::proto::limits::SOUGHT_HEADERS;
+use crate::proto::limits::{FINAL_CANDIDATES, SOUGHT_HEADERS};
 use crate::store::{Batch, MemoryStore, Store};
 use std::collections::VecDeque;
 
@@ -160,4 +160,18 @@ fn search_that_takes_all_the_room_gives_way_to_another() {
         let refusal = Refusal { id: lost[length - 1].id(), decision: Decision::Fetch, reason: RefusalReason::Displaced };
         assert!(test.events.contains(&Event::DecisionRefused { refusal }));
     }
+}
+
+#[test]
+fn oldest_request_gives_way_if_too_many_blocks_are_sought() {
+    let mut test = TestNode::new(Config::default());
+    test.complete_handshake(1);
+    for number in 1..=FINAL_CANDIDATES {
+        test.handle(Input::Command(Command::FetchBlock(BlockId([number as u8; 32]))));
+    }
+    assert!(!test.events.iter().any(|event| matches!(event, Event::DecisionRefused { .. })));
+
+    test.handle(Input::Command(Command::FetchBlock(BlockId([u8::MAX; 32]))));
+    let refusal = Refusal { id: BlockId([1; 32]), decision: Decision::Fetch, reason: RefusalReason::Displaced };
+    assert!(test.events.contains(&Event::DecisionRefused { refusal }));
 }

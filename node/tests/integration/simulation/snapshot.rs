@@ -205,8 +205,8 @@ fn node_starts_from_a_snapshot_although_a_peer_claims_more_work() {
     assert!(net.count(|event| matches!(event, Event::Sync { phase: SyncPhase::State, .. })) > 0);
 }
 
-/// Gives each account in the parts that it sends one more coin.
-struct Forger(State);
+/// Changes the messages that it sends.
+struct Forger(State, fn(&mut Message));
 
 impl NodeBehavior for Forger {
     fn start(&mut self, now: Time, out: &mut Vec<Output>) {
@@ -217,10 +217,8 @@ impl NodeBehavior for Forger {
         let first = out.len();
         self.0.handle(now, input, out);
         for output in &mut out[first..] {
-            if let Output::Send { message, .. } = output
-                && let Message::StatePart { accounts, .. } = Arc::make_mut(message)
-            {
-                accounts.iter_mut().for_each(|entry| entry.account.balance += 1);
+            if let Output::Send { message, .. } = output {
+                self.1(Arc::make_mut(message));
             }
         }
     }
@@ -234,11 +232,43 @@ impl NodeBehavior for Forger {
     }
 }
 
+fn raise_balances(message: &mut Message) {
+    if let Message::StatePart { accounts, .. } = message {
+        accounts.iter_mut().for_each(|entry| entry.account.balance += 1);
+    }
+}
+
+fn add_payment_to_old_blocks(message: &mut Message) {
+    if let Message::Block { block } = message
+        && block.header.height <= SNAPSHOT as u64
+    {
+        Arc::make_mut(block).transactions.push(rumormill_node::testing::chain::pay(0, 0, 5, 1));
+    }
+}
+
+/// Blocks before the snapshot are never executed, so only their headers can expose a forgery.
+#[test]
+fn forged_history_is_rejected_and_downloaded_from_another_peer() {
+    let (mut net, chain, store) = network(1, 5);
+    let forger = net.sim.add_stopped(config(&[], false), keys(1), store);
+    net.sim.set_behavior(forger, Some(Arc::new(|state| Box::new(Forger(state, add_payment_to_old_blocks)))));
+    net.sim.restart(forger).unwrap();
+    let node = net.add(joining(&[0, forger]));
+    let has_history = |sim: &Simulation| height(sim, node) > 0 && sim.node(node).unwrap().ledger().first_block() == 1;
+    assert!(net.sim.run_until(120 * SECOND, SECOND, has_history));
+
+    for block in &chain.blocks[1..] {
+        assert_eq!(net.sim.block(node, &block.id()).as_ref(), Some(block));
+    }
+    let events = net.events.lock().unwrap();
+    assert!(events.iter().any(|event| matches!(event.event, Event::Banned { peer, .. } if peer == keys(1).node_id())));
+}
+
 #[test]
 fn forged_parts_are_rejected_and_their_sender_banned() {
     let (mut net, chain, store) = network(2, 5);
     let forger = net.sim.add_stopped(config(&[], false), keys(2), store);
-    net.sim.set_behavior(forger, Some(Arc::new(|state| Box::new(Forger(state)))));
+    net.sim.set_behavior(forger, Some(Arc::new(|state| Box::new(Forger(state, raise_balances)))));
     net.sim.restart(forger).unwrap();
     let node = net.add(joining(&[0, 1, forger]));
     assert!(net.sim.run_until(30 * SECOND, SECOND / 10, |sim| height(sim, node) == BLOCKS as u64));

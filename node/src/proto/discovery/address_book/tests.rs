@@ -296,6 +296,20 @@ fn size_and_limit_of_a_subnet_can_be_set() {
 }
 
 #[test]
+fn bootstrap_address_takes_the_place_of_another_in_a_full_book() {
+    let mut config = Config::default();
+    config.limits.addresses = 10;
+    let mut book = AddressBook::new(&config, 1, NOW);
+    for n in 1..=8 {
+        book.learn(&origin(1), apart(n), None, NOW, NOW);
+    }
+    for port in 1..=3 {
+        book.add_bootstrap(local(port), NOW);
+    }
+    assert_eq!((book.len(), book.index.bootstrap, book.index.new.len()), (10, 3, 7));
+}
+
+#[test]
 fn first_source_cannot_occupy_a_network() {
     for limit in [ADDRESSES_PER_SUBNET, ADDRESSES_PER_GROUP] {
         // In one subnet, or as many as the whole network may have.
