@@ -79,12 +79,14 @@ fn main() {
     let (mut pacer, mut other) = (Pacer::new(Some(1 << 30)), Pacer::new(Some(1 << 30)));
     let check = |pacer: &mut Pacer, now: Time| {
         if pacer.ready(Priority::Low) <= now {
-            pacer.spend(1_024, now);
+            pacer.spend(black_box(1_024), now);
         }
+        black_box(pacer);
     };
+    // Each message is within the limit, so that it is also charged.
     compare(
         "bandwidth limit",
-        |number| check(&mut pacer, Time(number / 64)),
+        |number| check(&mut pacer, Time(number)),
         |_| check(&mut other, Time(start.elapsed().as_micros() as u64)),
     );
 
