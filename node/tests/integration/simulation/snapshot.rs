@@ -1,7 +1,7 @@
 //! Nodes that join with a snapshot.
 
 use super::*;
-use rumormill_node::chain::Snapshot;
+use rumormill_node::chain::{KeyPair, Snapshot};
 use rumormill_node::proto::{Input, Misbehavior, NodeBehavior, Output, ReputationReason, State, Sync, SyncMode, SyncPhase, Time};
 use rumormill_node::store::SharedStore;
 use rumormill_node::wire::Message;
@@ -232,9 +232,19 @@ impl NodeBehavior for Forger {
     }
 }
 
+/// Starts a node that changes its messages with `forge`. Returns its index.
+fn add_forger(net: &mut Net, keys: KeyPair, store: Box<MemoryStore>, forge: fn(&mut Message)) -> usize {
+    let forger = net.sim.add_stopped(config(&[], false), keys, store);
+    net.sim.set_behavior(forger, Some(Arc::new(move |state| Box::new(Forger(state, forge)))));
+    net.sim.restart(forger).unwrap();
+    forger
+}
+
 fn raise_balances(message: &mut Message) {
     if let Message::StatePart { accounts, .. } = message {
-        accounts.iter_mut().for_each(|entry| entry.account.balance += 1);
+        for entry in accounts {
+            entry.account.balance += 1;
+        }
     }
 }
 
@@ -250,9 +260,7 @@ fn add_payment_to_old_blocks(message: &mut Message) {
 #[test]
 fn forged_history_is_rejected_and_downloaded_from_another_peer() {
     let (mut net, chain, store) = network(1, 5);
-    let forger = net.sim.add_stopped(config(&[], false), keys(1), store);
-    net.sim.set_behavior(forger, Some(Arc::new(|state| Box::new(Forger(state, add_payment_to_old_blocks)))));
-    net.sim.restart(forger).unwrap();
+    let forger = add_forger(&mut net, keys(1), store, add_payment_to_old_blocks);
     let node = net.add(joining(&[0, forger]));
     let has_history = |sim: &Simulation| height(sim, node) > 0 && sim.node(node).unwrap().ledger().first_block() == 1;
     assert!(net.sim.run_until(120 * SECOND, SECOND, has_history));
@@ -267,9 +275,7 @@ fn forged_history_is_rejected_and_downloaded_from_another_peer() {
 #[test]
 fn forged_parts_are_rejected_and_their_sender_banned() {
     let (mut net, chain, store) = network(2, 5);
-    let forger = net.sim.add_stopped(config(&[], false), keys(2), store);
-    net.sim.set_behavior(forger, Some(Arc::new(|state| Box::new(Forger(state, raise_balances)))));
-    net.sim.restart(forger).unwrap();
+    let forger = add_forger(&mut net, keys(2), store, raise_balances);
     let node = net.add(joining(&[0, 1, forger]));
     assert!(net.sim.run_until(30 * SECOND, SECOND / 10, |sim| height(sim, node) == BLOCKS as u64));
     assert_eq!(net.sim.node(node).unwrap().ledger().state().root(), chain.state.root());
