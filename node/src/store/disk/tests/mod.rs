@@ -371,7 +371,6 @@ fn commit_to_a_real_full_disk_can_be_retried() {
 #[test]
 fn payments_are_stored_with_the_batch_even_without_a_block() {
     use crate::chain::{Payment, PaymentChanges, PaymentStatus, StoredPayments};
-    use Batch;
     let (directory, spec) = (tempfile::tempdir().unwrap(), ChainSpec::lab());
     let [first, second, other] = [0, 1, 2].map(|nonce| crate::testing::chain::pay(0, nonce, 5, 1));
     let payment =
