@@ -179,7 +179,18 @@ fn links_are_valid() {
     assert!(dead.is_empty(), "dead links: {dead:#?}");
 }
 
-/// Checks source files such as `src/lib.rs`, and tests such as `src/lib.rs::name`.
+/// The file and the name of each test that a text links to, as in `[test](../../src/lib.rs "name")`.
+fn linked_tests(text: &str) -> Vec<(&str, &str)> {
+    let mut tests = Vec::new();
+    for rest in text.split("[test](").skip(1) {
+        let link = rest.split(')').next().unwrap();
+        let (file, title) = link.split_once(' ').unwrap_or_else(|| panic!("the link to {link} needs a test's name as its title"));
+        tests.push((file, title.trim_matches('"')));
+    }
+    tests
+}
+
+/// Checks source files such as `src/lib.rs`, tests such as `src/lib.rs::name`, and links to tests.
 #[test]
 fn named_source_files_and_tests_exist() {
     let root = Path::new(env!("CARGO_MANIFEST_DIR"));
@@ -193,13 +204,21 @@ fn named_source_files_and_tests_exist() {
             let source = fs::read_to_string(root.join(format!("{file}.rs")));
             assert!(source.is_ok_and(|source| source.contains(&test)), "{}: {quoted} does not exist", page.display());
         }
+
+        for (file, test) in linked_tests(&text) {
+            let source = fs::read_to_string(page.with_file_name(file)).unwrap_or_default();
+            assert!(source.contains(&format!("fn {test}(")), "{}: {file} has no test {test}", page.display());
+        }
     }
 }
 
 #[test]
 fn every_invariant_has_a_test() {
-    let (_, text) = pages().into_iter().find(|(path, _)| path.ends_with("docs/internals/invariants.md")).unwrap();
-    for line in text.lines().filter(|line| line.starts_with("- ")) {
-        assert!(line.contains(".rs::"), "no test: {line}");
+    let text = read("docs/internals/invariants.md");
+    let invariants: Vec<&str> = text.split("\n- ").skip(1).collect();
+    assert!(!invariants.is_empty(), "the page has no list of invariants");
+
+    for invariant in invariants {
+        assert!(!linked_tests(invariant).is_empty(), "no test: {invariant}");
     }
 }

@@ -1,4 +1,4 @@
-//! The claims of a view, each compared with its ground truth. `docs/internals/invariants.md` lists them.
+//! The claims of a view, each compared with its ground truth. `docs/internals/invariants.md` gives an overview.
 //!
 //! A claim is exact unless its check names one of the tolerances below. Never widen one to make a seed pass.
 
