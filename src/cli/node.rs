@@ -3,19 +3,20 @@
 use super::help;
 use crate::config::{ConfigArguments, Configuration, NetworkName, data_directories};
 use crate::error::CliError;
+use crate::lookup;
 use crate::output::{write_stderr, write_stdout};
 use crate::program::{ProgramArguments, Protocols};
 use crate::session::node::{self, NodeProtocols, RunArguments};
 use crate::session::situation::SituationArguments;
 use crate::shutdown::Shutdown;
-use clap::ArgMatches;
+use clap::{Arg, ArgMatches};
 use rumormill_node::proto::ProtocolFactories;
 use std::path::PathBuf;
 use std::process::ExitCode;
 
 #[derive(Debug, clap::Args)]
 #[command(help_template = help::EXAMPLES_FIRST, before_help = EXAMPLES, after_long_help = DETAILS)]
-#[command(mut_args = |argument| help::shorten(argument, &SHORT_HELP))]
+#[command(mut_args = |argument| help::shorten(accept_names(argument), &SHORT_HELP))]
 pub(super) struct NodeArguments {
     #[command(flatten)]
     config: ConfigArguments,
@@ -40,10 +41,10 @@ Examples, each in its own terminal (the later nodes dial the first):
 /// The arguments that `-h` shows, so that it fits on a screen of 80x24.
 const SHORT_HELP: [(&str, &str); 8] = [
     ("port", "Port to listen on"),
-    ("peers", "Peers to dial, as host:port or just a local port"),
+    ("peers", "Peers to dial: host:port, or a local port or name"),
     ("listen", "Use 0.0.0.0 to accept other machines"),
     ("no_mine", "Do not mine"),
-    ("network", "Keep an experiment apart from the others"),
+    ("network", "Keep an experiment separate from others"),
     ("ephemeral", "Keep everything in memory"),
     ("name", "Name to show on dashboards"),
     ("traffic", "Send peers this many small payments a second"),
@@ -55,7 +56,7 @@ More examples:
     rumormill node 8082 8081 --fixed-peers
   Accept connections from other machines:
     rumormill node 8080 --listen 0.0.0.0
-  Keep an experiment apart from the others:
+  Keep an experiment separate from others:
     rumormill node 9090 --network monday
   Follow the events of a node that doesn't mine:
     rumormill node 8083 localhost:8080 --no-mine --json | jq .event
@@ -67,12 +68,15 @@ More examples:
 
 Configuration:
   Arguments override environment variables (RUMORMILL_PORT, RUMORMILL_MAX_INBOUND,
-  ...), which override a file: the one given by --config or RUMORMILL_CONFIG, or
-  else node.toml in the data directory. A list (PEER, --dns-seed) replaces the
-  whole list of an overridden source. To override a boolean in a file, use one of:
-  --mine, --no-ephemeral, --bootstrap, --peer-exchange, --kademlia, --no-upnp,
-  --hole-punching, --no-fixed-peers.
-  All keys: docs/reference/configuration.md";
+  ...), which override the file given by --config or RUMORMILL_CONFIG, or else
+  node.toml in the data directory. --print-config lists the file's keys. A list
+  (PEER, --dns-seed) replaces the one that it overrides. Every switch has an
+  opposite, such as --mine or --no-ephemeral, for overriding a file.";
+
+/// Lets a PEER be a name. A file or a variable outlives the nodes that run now, so those take only addresses.
+fn accept_names(argument: Arg) -> Arg {
+    if argument.get_id() == "peers" { argument.value_parser(lookup::peer_address) } else { argument }
+}
 
 pub(super) fn run(
     arguments: NodeArguments,

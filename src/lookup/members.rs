@@ -1,10 +1,10 @@
 //! Finds a node within a cluster, which shares its server with the others.
 
 use super::connect::{first_to_answer, open_all};
-use super::query::local_name;
+use super::query::{is_called, local_name};
 use super::{ClusterPath, Query, find, is_in_use, prefer_requested, resume_command};
-use crate::rpc::AddressFile;
 use crate::rpc::client::{Client, ClientError, ConnectError};
+use crate::rpc::{AddressFile, NodeIdentity};
 use serde::Deserialize;
 use serde_json::json;
 use std::path::Path;
@@ -16,12 +16,18 @@ struct Member {
     /// Earlier versions don't tell it.
     #[serde(default)]
     address: String,
+    #[serde(default)]
+    id: String,
 }
 
 impl Member {
-    /// Whether the text is its name or its local port.
+    /// Whether the text is its name, its id or its local port.
     fn is_called(&self, text: &str) -> bool {
-        self.name == text || self.address == format!("127.0.0.1:{}", local_name(text))
+        if let Query::Address(address) = Query::node(text) {
+            return self.name == text || address.is(&self.address);
+        }
+        let identity = NodeIdentity { name: Some(self.name.clone()), id: self.id.clone() };
+        self.name == text || is_called(&identity, text, local_name(&self.address))
     }
 }
 

@@ -24,6 +24,7 @@ pub(crate) mod journal;
 mod members;
 #[cfg(feature = "rpc")]
 mod owner;
+mod peer;
 mod query;
 pub(crate) mod roster;
 
@@ -35,6 +36,7 @@ pub(crate) use invitation::InvitationFile;
 pub(crate) use join::{JoinPoint, join_point};
 #[cfg(feature = "rpc")]
 pub(crate) use owner::is_in_use;
+pub(crate) use peer::peer_address;
 pub(crate) use query::Query;
 
 use crate::rpc::{AddressFile, Endpoint, Fingerprint};

@@ -7,6 +7,8 @@ use std::path::Path;
 /// Digits from which on the start of an id names a node.
 const MIN_DIGITS: usize = 4;
 const LOOPBACK: &str = "127.0.0.1";
+/// The dashboard calls a local node `:8081`, and one that accepts other machines prints its address as `0.0.0.0:8081`.
+const THIS_MACHINE: [&str; 3] = ["", "0.0.0.0", "[::]"];
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Query<'a> {
@@ -73,9 +75,12 @@ impl<'a> Query<'a> {
 
 impl<'a> Address<'a> {
     fn parse(text: &'a str) -> Option<Self> {
-        // The dashboard calls a node on this machine `:8081`.
+        // The address of a server is printed as a URL.
+        let url = text.strip_prefix("http://").or_else(|| text.strip_prefix("ws://"));
+        let text = url.map_or(text, |rest| rest.trim_end_matches('/'));
+
         let (host, port) = text.rsplit_once(':').unwrap_or(("", text));
-        Some(Self { host: (!host.is_empty()).then_some(host), port: port.parse().ok()? })
+        Some(Self { host: (!THIS_MACHINE.contains(&host)).then_some(host), port: port.parse().ok()? })
     }
 
     /// Whether it means an address that a file has.
@@ -96,18 +101,18 @@ impl<'a> Address<'a> {
 }
 
 /// Whether a text is a node's name, the start of its id, or its name with a suffix that tells it from a namesake: `alice#8081`
-fn is_called(node: &NodeIdentity, text: &str, port: &str) -> bool {
+pub(super) fn is_called(node: &NodeIdentity, text: &str, port: &str) -> bool {
     let name = node.name.as_deref();
     match text.split_once('#') {
-        Some((first, suffix)) => name == Some(first) && (suffix == port || has_id(node, suffix)),
+        Some((first, suffix)) => name == Some(first) && (suffix == port || has_id(&node.id, suffix)),
         // Digits that can be a port are one.
-        None => name == Some(text) || text.parse::<u16>().is_err() && has_id(node, text),
+        None => name == Some(text) || text.parse::<u16>().is_err() && has_id(&node.id, text),
     }
 }
 
 /// Short ids are printed with and without their leading zeros.
-fn has_id(node: &NodeIdentity, start: &str) -> bool {
-    start.len() >= MIN_DIGITS && (node.id.starts_with(start) || node.id.trim_start_matches('0').starts_with(start))
+fn has_id(id: &str, start: &str) -> bool {
+    start.len() >= MIN_DIGITS && (id.starts_with(start) || id.trim_start_matches('0').starts_with(start))
 }
 
 /// The port of an address on loopback, in any way that it is written. Other texts stay as they are.
