@@ -10,14 +10,15 @@ use crate::rpc::TOKEN_FILE;
 use rumormill_node::store::directory::replace_file;
 use rumormill_node::store::limits::{KEY_FILE, LOCK_FILE};
 use rumormill_node::store::{DataDirectory, StoreError};
-use rumormill_node::util::lock;
-use rumormill_scenario::Preset;
+use rumormill_node::util::{lock, sanitize};
 use rumormill_scenario::preset::{Scene, Trigger};
 use rumormill_scenario::values::{is_system_file, shell};
+use rumormill_scenario::{DEFAULT, Preset};
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::sync::Mutex;
 use std::time::{Duration, Instant, SystemTime};
+use toml::Value;
 
 /// The copy of the preset's network file.
 const NETWORK_FILE: &str = "cluster-network";
@@ -77,6 +78,13 @@ impl ClusterDirectory {
         }
     }
 
+    /// A warning if this run has created a cluster of the default preset. That's what a resume does if its directory is mistyped.
+    pub(crate) fn unintended_start(&self) -> Option<String> {
+        let is_new = matches!(self.before, Before::Unused { .. });
+        let text = format!("there was no cluster to resume in {}, so this is a new {DEFAULT} cluster", self.path.display());
+        (is_new && self.preset.name == DEFAULT).then(|| sanitize(&text))
+    }
+
     pub(crate) fn description(&self) -> Description {
         lock(&self.description).clone()
     }
@@ -109,19 +117,44 @@ fn remove(path: &Path, made: &[PathBuf]) {
 
 /// Refuses to resume a cluster with a different preset.
 fn check_same_cluster(path: &Path, stored: &Preset, given: &Preset) -> Result<(), CliError> {
-    let network_hash = |preset: &Preset| preset.topology.file().map(|file| file.hash());
-    if portable_text(&without_notes(stored)) == portable_text(&without_notes(given))
-        && network_hash(stored) == network_hash(given)
-    {
-        return Ok(());
+    let Some(difference) = difference(stored, given) else { return Ok(()) };
+    Err(CliError::Usage(sanitize(&format!(
+        "--data-dir {}: its cluster was created with {difference}. To resume it, omit PRESET, --set, --seed and --transport. For a \
+         new cluster, choose another directory",
+        path.display()
+    ))))
+}
+
+/// What sets the stored preset apart from the given one: `seed = 1, not 2`.
+fn difference(stored: &Preset, given: &Preset) -> Option<String> {
+    let texts = [stored, given].map(|preset| portable_text(&without_notes(preset)));
+    let networks = [stored, given].map(|preset| preset.topology.file().map(|file| file.hash()));
+    if texts[0] == texts[1] {
+        return (networks[0] != networks[1]).then(|| "another network file".to_owned());
     }
-    Err(CliError::Usage(format!(
-        "--data-dir {}: it has a cluster of another preset, or of other settings ({}, seed {}). To resume that one, omit PRESET, \
-         --set, --seed and --transport; for a new cluster, choose another directory",
-        path.display(),
-        stored.name,
-        stored.seed
-    )))
+    if stored.name != given.name {
+        return Some(format!("another preset ({}, not {})", stored.name, given.name));
+    }
+
+    let [stored, given] = texts.map(|text| text.parse::<toml::Table>().unwrap_or_default());
+    Some(first_difference("", &stored, &given).unwrap_or_else(|| "other settings".to_owned()))
+}
+
+/// `prefix` is the path of the two tables, such as `links.`.
+fn first_difference(prefix: &str, stored: &toml::Table, given: &toml::Table) -> Option<String> {
+    let key = stored.keys().chain(given.keys()).find(|key| stored.get(*key) != given.get(*key))?;
+    let path = format!("{prefix}{key}");
+    let empty = toml::Table::new();
+
+    match (stored.get(key), given.get(key)) {
+        (Some(Value::Table(stored)), Some(Value::Table(given))) => first_difference(&format!("{path}."), stored, given),
+        (Some(Value::Table(stored)), None) => first_difference(&format!("{path}."), stored, &empty),
+        (None, Some(Value::Table(given))) => first_difference(&format!("{path}."), &empty, given),
+        (Some(Value::Array(_)), _) | (_, Some(Value::Array(_))) => Some(format!("other entries in {path}")),
+        (Some(stored), Some(given)) => Some(format!("{path} = {stored}, not {given}")),
+        (Some(stored), None) => Some(format!("{path} = {stored}")),
+        (None, given) => Some(format!("the default {path}, not {}", given?)),
+    }
 }
 
 /// A preset without what only presents its run, which any release may change in a built-in one.
@@ -200,7 +233,7 @@ fn portable_text(preset: &Preset) -> String {
     let text = preset.to_toml();
     let (Some(file), Ok(mut table)) = (preset.topology.file(), text.parse::<toml::Table>()) else { return text };
 
-    if let Some(toml::Value::Table(topology)) = table.get_mut("topology") {
+    if let Some(Value::Table(topology)) = table.get_mut("topology") {
         for (_, value) in topology.iter_mut().filter(|(_, value)| value.as_str().map(Path::new) == Some(file.path())) {
             *value = NETWORK_FILE.into();
         }

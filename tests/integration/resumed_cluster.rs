@@ -165,8 +165,9 @@ fn wrong_directories_and_presets_are_refused_and_nothing_is_overwritten() {
     fs::write(home.join("notes/todo.txt"), "buy milk").unwrap();
     let before = files(home);
     refused("hello --data-dir lab", 2, "another preset");
-    refused("--data-dir lab --seed 6", 2, "another preset");
-    refused("--data-dir lab --set nodes.count=4", 2, "another preset");
+    refused("--data-dir lab --seed 6", 2, "created with seed = ");
+    refused("--data-dir lab --set nodes.count=4", 2, "created with nodes.count = 3, not 4");
+    refused("--data-dir lab --set timing.ping=9s", 2, "created with the default timing.ping, not \"9s\"");
     refused("--data-dir lab --engine simulation", 2, "a simulation can't be resumed");
     refused("--data-dir lab --port 65534", 2, "the highest is 65535");
     refused("hello --data-dir notes", 2, "todo.txt");

@@ -45,6 +45,9 @@ impl RunningCluster {
             stop_request::listen_beside(rpc.as_ref(), shutdown.clone())?;
         }
 
+        if let Some(text) = site.directory.as_ref().and_then(|directory| directory.unintended_start()) {
+            warn(&session, text);
+        }
         let protocols = settings.protocols.commands();
         if let Some(text) = site.forgotten_protocols(&protocols) {
             warn(&session, text);
