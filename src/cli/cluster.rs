@@ -1,5 +1,6 @@
 //! `rumormill cluster`: runs the nodes of a preset, in this process or one process each.
 
+use super::guesses;
 use super::preset::{check_story, print_remarks};
 use crate::config::{paths, values};
 use crate::error::CliError;
@@ -29,14 +30,14 @@ use tokio::runtime::Handle;
 #[derive(Debug, clap::Args)]
 #[command(after_help = EXAMPLES)]
 pub(super) struct ClusterArguments {
-    /// Name of a built-in preset (see `rumormill preset list`), or path of a preset file [default: the one in --data-dir, or ring-8]
+    /// A built-in preset (see `rumormill preset list`) or a preset file [default: the one in --data-dir, or ring-8]
     #[arg(value_name = "PRESET")]
     preset: Option<String>,
     /// Keep the cluster in this directory, and resume it from there. The nodes run on sockets
     #[arg(long, value_name = "DIR", conflicts_with_all = ["seeds", "shrink"])]
     data_dir: Option<PathBuf>,
-    /// Port of the first node on sockets; the rest use consecutive ports [default: the same as last time, or any free ports]
-    #[arg(long, value_name = "PORT", value_parser = clap::value_parser!(u16).range(1..), conflicts_with_all = ["seeds", "shrink"])]
+    /// The first node's port; the others count up from it [default: the same as last time, or any free ports]
+    #[arg(long, value_name = "PORT", value_parser = first_port, conflicts_with_all = ["seeds", "shrink"])]
     port: Option<u16>,
     /// Run the nodes in a simulation (virtual time, reproducible) or on real sockets [default: the preset's engine]
     #[arg(long, value_name = "ENGINE", value_parser = engine)]
@@ -45,23 +46,23 @@ pub(super) struct ClusterArguments {
     #[arg(long, value_name = "NAME")]
     transport: Option<TransportKind>,
 
-    /// Change a value of the preset, such as relay.fan_out=5 or links.latency=100ms; can be repeated
+    /// Override a preset value, such as nodes.count=5 or links.latency=100ms; can be repeated
     #[arg(long, value_name = "KEY=VALUE", value_parser = preset_change)]
     set: Vec<String>,
     #[command(flatten)]
     programs: ProgramArguments,
 
-    /// Run each node in its own process, so that killing a node is a real kill -9 (not in a simulation)
+    /// Run each node in its own process, so that killing a node is a real kill -9 (sockets only)
     #[arg(long)]
     processes: bool,
     /// Random seed for keys, links and traffic [default: the preset's seed]
     #[arg(long, value_name = "N", value_parser = values::run_seed, allow_negative_numbers = true)]
     seed: Option<u64>,
-    /// Run once for each seed, such as 1..5 or 1,5,9, on all cores and without the dashboard, and print the mean of the results
+    /// Run once per seed, such as 1..5 or 1,5,9, and print the mean results instead of the dashboard
     #[arg(long, value_name = "SEEDS", conflicts_with_all = ["seed", "record", "keep"])]
     seeds: Option<Seeds>,
-    /// Number of seeds to run in parallel, with --seeds or --shrink [default: one for each core]
-    #[arg(long, value_name = "N")]
+    /// Number of seeds to run in parallel, with --seeds or --shrink [default: one per core]
+    #[arg(long, value_name = "N", value_parser = values::jobs)]
     jobs: Option<NonZeroUsize>,
     /// With --seeds, stop at the first seed that fails
     #[arg(long, requires = "seeds")]
@@ -69,7 +70,7 @@ pub(super) struct ClusterArguments {
     /// Find the first seed that fails, remove as many faults as possible, and save the result as a preset (simulation only)
     #[arg(long, conflicts_with_all = ["record", "junit", "report", "arrivals", "keep", "rpc", "processes", "json"])]
     shrink: bool,
-    /// End after this time, such as 30s or 5m, and check the expectations: exit code 0 if they are met, 1 if not
+    /// Stop after this long, such as 30s or 5m, and exit with 1 if an expectation is missed
     #[arg(long, value_name = "TIME", value_parser = values::duration, allow_hyphen_values = true)]
     duration: Option<Duration>,
     /// Speed of virtual time (simulation only): a factor such as 10x, or max [default: 1x on the dashboard, max without]
@@ -81,11 +82,11 @@ pub(super) struct ClusterArguments {
     /// Leave the nodes running if an expectation is missed
     #[arg(long)]
     keep: bool,
-    /// Answer JSON-RPC requests on this loopback port, or on any free one if PORT is omitted. A cluster on sockets with a
-    /// dashboard or --data-dir does so by default, on --port + 1000 or a free port
+    /// Serve JSON-RPC on this loopback port, or on any free one. A cluster on sockets with a dashboard or --data-dir does so by
+    /// default, on --port + 1000 or a free port
     #[arg(long, value_name = "PORT", num_args = 0..=1, default_missing_value = "0", require_equals = true)]
     rpc: Option<u16>,
-    /// Do not answer JSON-RPC requests
+    /// Do not serve JSON-RPC
     #[arg(long, conflicts_with = "rpc")]
     no_rpc: bool,
     /// Do not allow faults from the dashboard
@@ -117,7 +118,7 @@ More examples:
     rumormill cluster churn --record run.jsonl
   Use QUIC instead of TCP:
     rumormill cluster ring-8 --transport quic
-  Change a value of the preset:
+  Override a preset value:
     rumormill cluster mesh-16 --set relay.fan_out=0
   Write reports:
     rumormill cluster mesh-16 --seeds 1..5 --report runs.json
@@ -127,6 +128,10 @@ More examples:
 
 fn engine(text: &str) -> Result<EngineKind, String> {
     text.parse().map_err(|_| "choose simulation or sockets".to_owned())
+}
+
+fn first_port(text: &str) -> Result<u16, &'static str> {
+    text.parse().ok().filter(|port| *port > 0).ok_or("write a port from 1 to 65535, or omit --port to use any free ones")
 }
 
 /// The file of `cluster --junit`. It is taken from the bare words, because another argument may be invalid.
@@ -223,7 +228,8 @@ impl ClusterArguments {
             return description.preset(path, &self.set);
         }
 
-        let preset = Preset::find_with(self.preset.as_deref().unwrap_or(DEFAULT), &self.set)?;
+        let name = self.preset.as_deref().unwrap_or(DEFAULT);
+        let preset = Preset::find_with(name, &self.set).map_err(|error| guesses::with_tip(error.into(), "cluster", name))?;
         check_story(&preset).map_err(|error| CliError::Usage(format!("PRESET: {error}")))?;
         print_remarks(&preset);
         Ok(preset)

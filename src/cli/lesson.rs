@@ -18,7 +18,7 @@ use std::process::{Command, ExitCode, Stdio};
 #[command(after_help = EXAMPLES)]
 pub(super) struct LessonArguments {
     /// The lesson to take. Omit it to list them all
-    #[arg(value_name = "LESSON")]
+    #[arg(value_name = "LESSON", value_parser = number, allow_negative_numbers = true)]
     lesson: Option<usize>,
     /// Just compute the numbers, skipping the prediction and the dashboard
     #[arg(long)]
@@ -35,6 +35,10 @@ pub(super) struct LessonArguments {
     /// What that dashboard shows beside the answer
     #[arg(long, hide = true, requires = "dashboard", value_name = "TEXT")]
     prediction: Option<String>,
+}
+
+fn number(text: &str) -> Result<usize, String> {
+    text.parse().map_err(|_| format!("choose a number from 0 to {}. `rumormill lesson` lists them", lessons::ALL.len()))
 }
 
 fn checked_change(text: &str) -> Result<String, String> {

@@ -8,9 +8,11 @@ mod cluster;
 #[doc(hidden)]
 pub mod compare;
 mod generate;
+mod guesses;
 mod help;
 mod lesson;
 mod node;
+mod oversized;
 mod plot;
 mod preset;
 mod protocol;
@@ -43,6 +45,7 @@ pub use crate::error::CliError;
 use crate::config::paths;
 use crate::output::{check_stdout, has_lost_output, write_stderr};
 use crate::shutdown::{self, Shutdown};
+use clap::error::ErrorKind;
 use clap::{ArgMatches, CommandFactory, FromArgMatches, Parser};
 use rumormill_node::net::open_files;
 use rumormill_node::proto::ProtocolFactories;
@@ -198,21 +201,40 @@ pub fn main_with(protocols: ProtocolFactories) -> ExitCode {
     // A thread that still waits for a program has not dropped it.
     crate::program::end_all();
     let exit_code = result.unwrap_or_else(|error| {
-        write_stderr(format_args!("error: {error}"));
+        let text = error.to_string();
+        write_stderr(format_args!("error: {}", oversized::abbreviated(&text).unwrap_or(text)));
         error.exit_code()
     });
     if has_lost_output() { ExitCode::FAILURE } else { exit_code }
 }
 
+fn parse() -> Result<ArgMatches, clap::Error> {
+    let mut program = help::group_commands(paths::expand_arguments(Arguments::command()));
+    let parsed = program.try_get_matches_from_mut(std::env::args_os());
+    let matches = parsed.map_err(|mut error| {
+        let words: Vec<String> = std::env::args_os().skip(1).map(|word| word.to_string_lossy().into_owned()).collect();
+        guesses::improve(&mut error, &mut program, &words);
+        error
+    })?;
+
+    oversized::check(&program, &matches).map_err(|text| clap::Error::raw(ErrorKind::ValueValidation, text + "\n"))?;
+    Ok(matches)
+}
+
 /// Prints and exits on an invalid argument, `--help` and `--version`.
 fn parse_or_exit() -> ArgMatches {
-    let matches = help::group_commands(paths::expand_arguments(Arguments::command())).try_get_matches();
+    let matches = parse();
     let is_only_help = matches.as_ref().is_err_and(|error| !error.use_stderr());
     if !is_only_help && let Some(path) = cluster::junit_file() {
         crate::output::junit::void(&path);
     }
 
     matches.unwrap_or_else(|error| {
+        if let Some(text) = oversized::abbreviated(&error.to_string()) {
+            write_stderr(format_args!("{text}"));
+            std::process::exit(error.exit_code());
+        }
+
         let printed = error.print().and_then(|()| io::stdout().flush());
         if !error.use_stderr() {
             check_stdout(printed);

@@ -20,7 +20,7 @@ Examples:
     rumormill plot 8080 --size 100MB
     rumormill node 8080 --chain space
 
-The plot belongs to the account of the node. To continue after an interruption, run the same command again.")]
+The plot belongs to the node's account. To continue after an interruption, run the same command again.")]
 pub(super) struct PlotArguments {
     /// Port of the node that will mine with the plot
     #[arg(value_name = "PORT", value_parser = values::port, default_value = "8080")]
@@ -28,13 +28,13 @@ pub(super) struct PlotArguments {
     /// Size of the plot, such as 100MB or 2GiB
     #[arg(long, value_parser = values::file_size, default_value = "16MiB")]
     size: u64,
-    /// File of the plot [default: in the data directory of the node]
+    /// Where to write the plot [default: in the node's data directory]
     #[arg(long, value_name = "FILE")]
     file: Option<PathBuf>,
-    /// Data directory of the node [default: the one for its port]
+    /// The node's data directory [default: the one for its port]
     #[arg(long, value_name = "DIR")]
     data_dir: Option<PathBuf>,
-    /// Network of the node
+    /// The node's --network
     #[arg(long, value_name = "NAME")]
     network: Option<NetworkName>,
 }

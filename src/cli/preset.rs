@@ -18,14 +18,14 @@ pub(super) enum PresetCommand {
     /// Print a preset's TOML, to use as a template for your own
     #[command(after_help = "Examples:\n  rumormill preset show ring-8\n  rumormill preset show partition-heal > mine.toml")]
     Show {
-        /// Name of a built-in preset, or path of a preset file
+        /// A built-in preset or a preset file
         #[arg(value_name = "PRESET")]
         preset: String,
     },
     /// Check presets for errors, and exit with 2 if there are any
     #[command(after_help = "Examples:\n  rumormill preset check mine.toml\n  rumormill preset check presets/*.toml")]
     Check {
-        /// Paths of preset files, or names of built-in presets
+        /// Preset files or built-in presets
         #[arg(value_name = "PRESET", required = true)]
         presets: Vec<String>,
     },
@@ -42,9 +42,9 @@ Examples:
   Save the nodes, the links and their conditions; --to csv works too:
     rumormill preset export world --to graphml > world.graphml
 
-docs/reference/deploy.md describes how to build the image, and docs/reference/network-files.md the networks.")]
+The containers need Rumormill's image, which you build from the Dockerfile in its source code.")]
     Export {
-        /// Name of a built-in preset, or path of a preset file
+        /// A built-in preset or a preset file
         #[arg(value_name = "PRESET")]
         preset: String,
         /// Which files to write

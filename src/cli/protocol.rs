@@ -26,9 +26,7 @@ Examples:
     rumormill protocol new chat
     rumormill cluster chat.toml --protocol \"python3 chat.py\"
   Start from a larger example:
-    rumormill protocol new raft --from raft
-
-For a tutorial, see docs/guide/protocols.md.";
+    rumormill protocol new raft --from raft";
 
 #[derive(Clone, Copy, Debug, clap::ValueEnum)]
 pub(super) enum Example {
@@ -40,7 +38,7 @@ pub(super) enum Example {
     Finality,
     /// Blocks with several parents
     Ghostdag,
-    /// Leader election and a replicated log, with bugs that a parameter plants
+    /// Leader election and a replicated log, with bugs that you can switch on
     Raft,
     /// A chain without miners, where four validators finalize blocks even if one of them lies
     Validators,

@@ -14,7 +14,7 @@ use std::time::Duration;
 #[derive(Debug, clap::Args)]
 #[command(after_help = EXAMPLES)]
 pub(super) struct ReplayArguments {
-    /// The recording, also compressed with gzip; `-` reads standard input
+    /// The recording, which may be gzipped; `-` reads standard input
     #[arg(value_name = "FILE")]
     file: PathBuf,
     /// Write a log with vector clocks for ShiViz, and exit

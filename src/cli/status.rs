@@ -37,7 +37,7 @@ pub(super) struct StatusArguments {
     /// Print JSON
     #[arg(long)]
     json: bool,
-    /// First wait up to this long until the node, or every running node of the cluster, answers and has caught up [default: 1m]
+    /// Wait up to this long for the node, or all of a cluster's running nodes, to answer and catch up [default: 1m]
     #[arg(long, value_name = "TIME", value_parser = values::duration, num_args = 0..=1, require_equals = true)]
     #[expect(clippy::option_option, reason = "clap's type for an option whose value is optional")]
     wait: Option<Option<Duration>>,

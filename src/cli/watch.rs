@@ -55,9 +55,9 @@ pub(super) struct WatchArguments {
 
 const EXAMPLES: &str = "\
 Examples:
-  Watch all of your nodes on this machine:
+  Watch all your nodes on this machine:
     rumormill watch
-  See what the dashboard of one node would show:
+  Open one node's own dashboard:
     rumormill watch 8081
   Watch nodes on other machines:
     rumormill watch 10.0.0.5:8080 10.0.0.6:8080 --token-file token

@@ -15,7 +15,7 @@ use tokio::net::TcpListener;
 #[command(after_help = EXAMPLES)]
 pub(super) struct WebArguments {
     /// Address to listen on; 0.0.0.0:8000 lets others on your network open the page
-    #[arg(long, value_name = "ADDRESS", default_value = "127.0.0.1:8000")]
+    #[arg(long, value_name = "ADDRESS", value_parser = address, default_value = "127.0.0.1:8000")]
     listen: SocketAddr,
     /// Directory containing the page's files [default: `web` beside this program]
     #[arg(long, value_name = "DIRECTORY")]
@@ -31,7 +31,11 @@ Examples:
   Serve the page that scripts/web has built in a checkout:
     rumormill web --directory dist/web
 
-The page simulates a network in the browser. This program only sends it the files.";
+The page simulates its network in the browser; this command only serves the files.";
+
+fn address(text: &str) -> Result<SocketAddr, &'static str> {
+    text.parse().map_err(|_| "write an IP address and a port, as in 127.0.0.1:8000, or 0.0.0.0:8000 to let other machines in")
+}
 
 pub(super) fn run(arguments: &WebArguments, shutdown: Shutdown) -> Result<ExitCode, CliError> {
     let site = page::Site::find(arguments.directory.clone())?;

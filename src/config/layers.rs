@@ -212,9 +212,9 @@ impl Layers {
     fn unknown_variable(&self, name: &str) -> String {
         // Without the prefix, which would make all names similar.
         let names = self.entries.iter().map(|entry| entry.key.name()).chain(["config"]);
-        let hint = match nearest(&name[PREFIX.len()..].to_ascii_lowercase(), names.clone()) {
+        let hint = match nearest(&name[PREFIX.len()..].to_ascii_lowercase(), names) {
             Some(similar) => format!("did you mean {PREFIX}{}?", similar.to_ascii_uppercase()),
-            None => format!("{PREFIX} is followed by one of {}", names.collect::<Vec<_>>().join(", ").to_ascii_uppercase()),
+            None => "unset it. Only the keys that `rumormill node --print-config` lists have variables".to_owned(),
         };
         format!("unknown variable {}: {hint}", name.escape_debug())
     }
@@ -284,6 +284,12 @@ impl Layers {
                 self.file_errors.add(match table {
                     Some(table) => {
                         Diagnostic::unknown(key, problem, written, shared.filter(|key| key.table == table).map(|key| key.key))
+                    }
+                    None if value.get_ref().is_table() && nearest(written, SHARED_TABLES).is_none() => {
+                        let tables = format!("the only tables are {}", SHARED_TABLES.join(", "));
+                        Diagnostic::new(key, problem)
+                            .label("put a node's keys at the top of the file, outside any table")
+                            .note(tables)
                     }
                     None => {
                         let names = self.entries.iter().map(|entry| entry.key.name());

@@ -11,6 +11,7 @@ use rumormill_scenario::{PEER_FORMAT, Speed};
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de};
 use serde_json::Value;
 use std::net::{IpAddr, Ipv6Addr, SocketAddr};
+use std::num::NonZeroUsize;
 use std::str::FromStr;
 use std::time::Duration;
 
@@ -263,6 +264,11 @@ impl ChainName {
 pub(crate) fn replay_speed(text: &str) -> Result<Speed, String> {
     let speed = text.parse().ok().filter(|speed: &Speed| (SPEEDS.0..=SPEEDS.1).contains(&speed.percent()));
     speed.ok_or_else(|| "write a factor from 0.1x to 100x, as in 0.5x or 10x".to_owned())
+}
+
+/// How many runs go on at a time.
+pub(crate) fn jobs(text: &str) -> Result<NonZeroUsize, &'static str> {
+    text.parse().map_err(|_| "write a number of at least 1, or omit --jobs to use all cores")
 }
 
 pub(crate) fn run_seed(text: &str) -> Result<u64, String> {

@@ -15,6 +15,7 @@ mod eclipse;
 mod examples;
 mod foreign_text;
 mod fuzz;
+mod guesses;
 mod joined_node;
 mod killed_sync;
 mod lessons;

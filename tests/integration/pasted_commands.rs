@@ -143,6 +143,16 @@ fn examples(page: &str) -> Vec<&str> {
 }
 
 #[test]
+fn help_points_to_no_file_that_an_installed_program_lacks() {
+    for path in command_paths(&Arguments::command(), &[]) {
+        let mut help = rumormill();
+        help.args(&path).arg("--help");
+        let page = run(help).1;
+        assert!(page.contains("Usage:") && !page.contains("docs/") && !page.contains(".md"), "{path:?}: {page}");
+    }
+}
+
+#[test]
 fn examples_in_the_help_are_whole_commands_at_80_columns() {
     let mut commands = Vec::new();
     for path in command_paths(&Arguments::command(), &[]) {

@@ -55,13 +55,13 @@ pub(super) struct StoreArguments {
     /// Data directory of a node, of a cluster, or of one of its nodes [default: the one for --port]
     #[arg(value_name = "DIR")]
     directory: Option<PathBuf>,
-    /// Port of the node
+    /// The node's port
     #[arg(long, value_name = "PORT", value_parser = values::port, default_value = "8080")]
     port: u16,
     /// Chain that the store must contain [default: any]
     #[arg(long, value_name = "NAME")]
     chain: Option<ChainName>,
-    /// Network of the node
+    /// The node's --network
     #[arg(long, value_name = "NAME")]
     network: Option<NetworkName>,
 }
@@ -142,7 +142,10 @@ impl Stores {
 
         stores.directories.retain(|directory| has_store(directory));
         if stores.directories.is_empty() {
-            return Err(CliError::Usage(format!("DIR: there is no chain in {}", path.display())));
+            return Err(CliError::Usage(format!(
+                "there is no chain in {}. Give the data directory of a node or a cluster that has run, or a node's port with --port",
+                path.display()
+            )));
         }
         Ok(stores)
     }

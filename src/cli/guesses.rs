@@ -1,0 +1,176 @@
+//! Leads from a wrong guess on the command line to the right command.
+//!
+//! Clap's own tips go by spelling alone, so they answer `--port` with `--plot`. These replace them.
+
+use crate::error::CliError;
+use clap::Command;
+use clap::error::{ContextKind, ContextValue, ErrorKind};
+use rumormill_scenario::BUILT_IN;
+use rumormill_scenario::values::toml_errors::nearest;
+
+/// What people type who know other tools: the commands, the words, and the tip. A word in capitals stands for any of that [`shape`].
+#[rustfmt::skip]
+const GUESSES: &[(&str, &str, &str)] = &[
+    ("rumormill", "start run up serve launch init new NUMBER --port -p", "start a node with `rumormill node 8080`, or a whole network with `rumormill cluster`"),
+    ("rumormill preset", "run start play demo simulate PRESET", "run a preset with `rumormill cluster hello`, or print it with `rumormill preset show hello`"),
+    ("rumormill", "list ls ps nodes peers info logs dashboard", "`rumormill watch` shows your nodes, and `rumormill status` sums up one of them"),
+    ("rumormill", "connect join", "give a node its peers when you start it: `rumormill node 8081 127.0.0.1:8080`"),
+    ("rumormill", "send transfer", "send coins with `rumormill pay`"),
+    ("rumormill", "mine", "nodes mine by themselves. To get a block now, run `rumormill rpc mining_mine`"),
+    ("rumormill", "version -v", "use `rumormill --version`"),
+    ("rumormill node", "config", "`rumormill node --print-config` prints a node's settings"),
+    ("rumormill node cluster", "stop kill down", "stop a node or a cluster with `rumormill stop`"),
+    ("node cluster", "status", "check on a node with `rumormill status`"),
+    ("node cluster", "start run up", "leave out this word: the command starts by itself"),
+    ("node cluster", "--daemon --detach --background -d", "use `--headless`, and let your shell or a service manager run it in the background"),
+    ("node cluster watch replay", "--verbose --debug --quiet -v -q", "use `--log-level debug` for more output, or `--log-level warn` for less"),
+    ("node", "--port -p --peer --peers --connect --bootstrap --bootnodes --addnode --dial", "the port and the peers are positional: `rumormill node 8081 127.0.0.1:8080`"),
+    ("node", "--host --bind --address --ip", "use `--listen 0.0.0.0` to accept connections from other machines"),
+    ("node", "--mine true false on off", "a switch takes no value, and its opposite starts with `--no-`, as in `--no-mine`"),
+    ("node", "--nodes --latency --loss --preset", "for that, run a cluster, as in `rumormill cluster --set nodes.count=5 --set links.latency=100ms`"),
+    ("node", "list ls", "`rumormill watch` shows your nodes"),
+    ("node", "PRESET", "a node reads its settings from `--config node.toml`, and presets run with `rumormill cluster`"),
+    ("node", "WORD", "to name this node, use `--name alice`"),
+    ("cluster", "--nodes --count --size --peers -n", "use `--set nodes.count=5`"),
+    ("cluster", "--latency --delay --loss --jitter --bandwidth", "set link conditions, as in `--set links.latency=100ms --set links.loss=1%`"),
+    ("cluster", "--topology", "use `--set topology.kind=line`, or pick a preset from `rumormill preset list`"),
+    ("cluster", "--preset --config --file --scenario -f", "the preset is positional: `rumormill cluster hello` or `rumormill cluster mine.toml`"),
+    ("cluster", "--time --timeout", "use `--duration 30s`"),
+    ("cluster", "--simulate --simulation --sim", "use `--engine simulation`"),
+    ("cluster", "--output --out -o", "use `--report run.html` for the results, or `--record run.jsonl` for a recording"),
+    ("cluster", "--resume --dir resume", "a cluster resumes from its data directory: `rumormill cluster --data-dir lab`"),
+    ("cluster", "--list", "`rumormill preset list` shows the built-in presets"),
+    ("cluster", "NUMBER", "a number needs its option, as in `--set nodes.count=5`, `--port 9000` or `--rpc=9000`"),
+    ("cluster lesson", "KEY=VALUE", "put `--set` before each change, as in `--set links.latency=100ms`"),
+    ("status stop watch", "--port -p --host --name --data-dir --node", "give the node's port, address, name or directory without an option, as in `rumormill status 8081`"),
+    ("stop", "--all -a NUMBER WORD", "stop one node or cluster at a time. `rumormill watch` shows what's running"),
+    ("replay", "--file --input -f", "the recording is positional: `rumormill replay run.jsonl`"),
+    ("preset", "new create init copy edit", "start from a built-in preset: `rumormill preset show hello > mine.toml`"),
+    ("store", "--data-dir --dir", "the directory is positional: `rumormill store check lab`"),
+    ("plot", "--port WORD OTHER", "this command reserves disk space for mining, as in `rumormill plot 8080 --size 100MB`. For charts, see `--report` in `rumormill cluster --help`"),
+    ("protocol", "run test", "run a protocol on a cluster: `rumormill cluster chat.toml --protocol \"python3 chat.py\"`"),
+    ("protocol", "WORD", "create a protocol with `rumormill protocol new chat`"),
+    ("web", "--port -p --host NUMBER", "use `--listen 127.0.0.1:8000`"),
+];
+
+/// Fewer letters begin too many names to say which one is meant.
+const MIN_PREFIX: usize = 3;
+
+/// Replaces clap's tips in an error about these words, which don't include the name of the program.
+pub(super) fn improve(error: &mut clap::Error, program: &mut Command, words: &[String]) {
+    let Some(guess) = guess_in(error) else { return };
+    let is_command = error.kind() == ErrorKind::InvalidSubcommand;
+    let is_unknown = is_command || error.kind() == ErrorKind::UnknownArgument;
+
+    program.build();
+    let path = command_path(program, words);
+    let command = path.last().copied().unwrap_or(program);
+    let name = path.first().copied().unwrap_or(program).get_name();
+
+    let mut tip = listed(name, &guess);
+    if is_unknown {
+        tip = tip.or_else(|| misspelled(command, &guess));
+    }
+    tip = tip.or_else(|| listed(name, shape(&guess)));
+    if is_command {
+        tip = tip.or_else(|| Some(format!("choose one of {}", subcommands(command).join(", "))));
+    } else if is_unknown {
+        tip = tip.or_else(|| elsewhere(program, &guess));
+    }
+
+    for kind in [ContextKind::SuggestedArg, ContextKind::SuggestedSubcommand, ContextKind::Suggested] {
+        error.remove(kind);
+    }
+    if let Some(tip) = tip {
+        error.insert(ContextKind::Suggested, ContextValue::StyledStrs(vec![tip.into()]));
+    }
+    if is_unknown {
+        // Clap has worked its own suggestion into the usage.
+        error.insert(ContextKind::Usage, ContextValue::StyledStr(command.clone().render_usage()));
+    }
+}
+
+/// Adds the tip for a word that the parser has accepted, and that has then turned out to name nothing.
+pub(super) fn with_tip(error: CliError, command: &str, guess: &str) -> CliError {
+    match listed(command, guess).or_else(|| listed(command, shape(guess))) {
+        Some(tip) => CliError::Usage(format!("{error}\n\n  tip: {tip}")),
+        None => error,
+    }
+}
+
+/// The word that clap didn't expect. The wrong value of an option is no guess, because its parser says what it wants.
+fn guess_in(error: &clap::Error) -> Option<String> {
+    let argument = error.get(ContextKind::InvalidArg).map(ToString::to_string);
+    let kind = match error.kind() {
+        ErrorKind::InvalidSubcommand => ContextKind::InvalidSubcommand,
+        ErrorKind::UnknownArgument | ErrorKind::TooManyValues => ContextKind::InvalidArg,
+        ErrorKind::ValueValidation if argument.is_some_and(|name| !name.starts_with('-')) => ContextKind::InvalidValue,
+        _ => return None,
+    };
+    error.get(kind).map(ToString::to_string)
+}
+
+/// The subcommands that the first words name, the outermost first.
+fn command_path<'a>(program: &'a Command, words: &[String]) -> Vec<&'a Command> {
+    let mut path = Vec::new();
+    let mut command = program;
+    for word in words {
+        let Some(inner) = command.find_subcommand(word) else { break };
+        path.push(inner);
+        command = inner;
+    }
+    path
+}
+
+fn listed(command: &str, word: &str) -> Option<String> {
+    let row = GUESSES.iter().find(|(commands, words, _)| includes(commands, command) && includes(words, word));
+    row.map(|(.., tip)| (*tip).to_owned())
+}
+
+fn includes(list: &str, word: &str) -> bool {
+    list.split(' ').any(|item| item == word)
+}
+
+fn shape(word: &str) -> &'static str {
+    if word.starts_with('-') {
+        "OPTION"
+    } else if word.parse::<u64>().is_ok() {
+        "NUMBER"
+    } else if word.contains('=') {
+        "KEY=VALUE"
+    } else if word.ends_with(".toml") || BUILT_IN.iter().any(|(name, _)| *name == word) {
+        "PRESET"
+    } else if word.chars().all(char::is_alphanumeric) {
+        "WORD"
+    } else {
+        "OTHER"
+    }
+}
+
+fn subcommands(command: &Command) -> Vec<&str> {
+    let visible = command.get_subcommands().filter(|inner| !inner.is_hide_set());
+    visible.map(Command::get_name).filter(|name| *name != "help").collect()
+}
+
+fn options(command: &Command) -> Vec<&str> {
+    command.get_arguments().filter(|option| !option.is_hide_set()).filter_map(clap::Arg::get_long).collect()
+}
+
+/// The option or the subcommand that is a slip of the finger away, or that begins with the guess.
+fn misspelled(command: &Command, guess: &str) -> Option<String> {
+    let letters = guess.trim_start_matches('-');
+    let is_option = guess.starts_with('-');
+    let names = if is_option { options(command) } else { subcommands(command) };
+
+    let completed = names.iter().copied().find(|name| letters.len() >= MIN_PREFIX && name.starts_with(letters));
+    let meant = completed.or_else(|| nearest(letters, names))?;
+    Some(format!("did you mean `{}{meant}`?", if is_option { "--" } else { "" }))
+}
+
+/// Names the commands that do have an option.
+fn elsewhere(program: &Command, guess: &str) -> Option<String> {
+    let long = guess.strip_prefix("--")?;
+    let owners: Vec<&str> =
+        program.get_subcommands().filter(|inner| options(inner).contains(&long)).map(Command::get_name).collect();
+    (!owners.is_empty()).then(|| format!("`{guess}` is an option of `{}`", owners.join("`, `")))
+}

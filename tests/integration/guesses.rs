@@ -1,0 +1,120 @@
+//! A wrong guess on the command line leads to the right command, and what the program prints is accepted back.
+
+use crate::common::background::{output_of, program, run_in, start_in};
+use crate::common::lab::{self, error_of, json_of, up};
+use crate::common::run;
+use std::fs;
+
+#[test]
+fn wrong_guess_gets_the_right_command_and_no_other() {
+    let home = lab::home();
+    for (line, words) in [
+        ("node --port 0", "positional: `rumormill node 8081 127.0.0.1:8080`"),
+        ("node 0 --peer 127.0.0.1:1", "positional"),
+        ("node 0 --bootstrap=127.0.0.1:1", "positional"),
+        ("node 0 --mine=false", "`--no-mine`"),
+        ("node alice", "`--name alice`"),
+        ("node node.toml", "`--config node.toml`"),
+        ("node --datadir x", "did you mean `--data-dir`?"),
+        ("node --duration 5s", "`--duration` is an option of `cluster`"),
+        ("cluster --nodes 5", "use `--set nodes.count=5`"),
+        ("cluster 5", "`--set nodes.count=5`"),
+        ("cluster hello --rpc 9000", "`--rpc=9000`"),
+        ("cluster hello nodes.count=5", "put `--set` before"),
+        ("cluster --preset hello", "`rumormill cluster hello`"),
+        ("cluster --dur 5s", "did you mean `--duration`?"),
+        ("cluster stop", "`rumormill stop`"),
+        ("cluster --frobnicate", "Usage: rumormill"),
+        ("cluster --port 0", "omit --port"),
+        ("cluster --jobs 0", "at least 1"),
+        ("start", "`rumormill node 8080`"),
+        ("hello", "`rumormill cluster hello`"),
+        ("clutser", "did you mean `cluster`?"),
+        ("watch --port 1", "without an option"),
+        ("preset validate", "choose one of list, show, check"),
+        ("store check --data-dir lab", "`rumormill store check lab`"),
+        ("store check 8081", "with --port"),
+        ("lesson one", "`rumormill lesson` lists them"),
+        ("web --listen 8000", "as in 127.0.0.1:8000"),
+    ] {
+        let errors = error_of(home.path(), line, 2);
+        assert!(errors.contains(words) && errors.matches("tip:").count() <= 1, "{line}: {errors}");
+        for misleading in ["-- -", "similar", "--plot", "--peer-exchange"] {
+            assert!(!errors.contains(misleading), "{line}: {errors}");
+        }
+    }
+}
+
+#[test]
+fn changes_that_tips_suggest_work() {
+    let home = lab::home();
+    for change in ["nodes.count=5", "links.latency=100ms", "links.loss=1%", "topology.kind=line"] {
+        let (code, _, errors) = run_in(home.path(), &format!("cluster --set {change} --engine simulation --duration 1s"));
+        assert_ne!(code, Some(2), "{change}: {errors}");
+    }
+}
+
+#[test]
+fn setting_in_the_wrong_place_is_explained() {
+    let home = lab::home();
+    let home = home.path();
+    fs::write(home.join("node.toml"), "[node]\nport = 0\n").unwrap();
+    assert!(error_of(home, "node --config node.toml --print-config", 2).contains("outside any table"));
+
+    let mut command = program(home);
+    command.args(["node", "--print-config"]).env("RUMORMILL_LOG_LEVEL", "debug");
+    assert!(run(command).2.contains("RUMORMILL_LOG_LEVEL: unset it"));
+}
+
+#[test]
+fn oversized_argument_is_refused_in_a_few_lines() {
+    let home = lab::home();
+    let long = "ä".repeat(5_000);
+    for (line, words) in [
+        (format!("status {long} --wait"), "'[NODE]' is 10,000 bytes long"),
+        (format!("preset show {long}"), "the limit is 4,096"),
+        (format!("node --name {long}"), "1 to 16 are allowed"),
+        (format!("cluster --set {}=1", "a".repeat(5_000)), "more bytes]"),
+    ] {
+        let errors = error_of(home.path(), &line, 2);
+        assert!(errors.contains(words) && errors.len() < 2_000, "{errors}");
+    }
+}
+
+#[test]
+fn printed_names_and_addresses_are_accepted_back() {
+    let home = lab::home();
+    let home = home.path();
+    let _cluster = up(home, "lab", "lab.toml");
+    let _alice = start_in(home, "node 0 --name alice --ephemeral --no-mine");
+
+    for node in ["n1", "alice"] {
+        let status = json_of(home, &format!("status {node} --wait --json"));
+        let id = status["id"].as_str().unwrap();
+        let everywhere = status["address"].as_str().unwrap().replace("127.0.0.1", "0.0.0.0");
+        for text in [id, &id[..8], &everywhere] {
+            assert_eq!(json_of(home, &format!("status {text} --wait --json"))["id"], id, "{text}");
+        }
+    }
+
+    let alice = json_of(home, "status alice --wait --json");
+    let id = alice["id"].as_str().unwrap();
+    for peer in ["alice", &id[..8], &format!("alice#{}", &id[..4])] {
+        let printed = output_of(home, &format!("node 0 {peer} --print-config"));
+        assert!(printed.contains(&format!("peers = [{}]", alice["address"])), "{printed}");
+    }
+    assert!(error_of(home, "node 0 n1 --print-config", 2).contains("use --cluster"));
+
+    let summary = output_of(home, "status alice --wait");
+    let url = summary.split_whitespace().find(|word| word.starts_with("http://")).unwrap();
+    assert_eq!(output_of(home, &format!("stop {url}")), format!("{url} has stopped\n"));
+}
+
+#[test]
+fn directory_without_a_cluster_is_not_resumed_in_silence() {
+    let home = lab::home();
+    for is_new in [true, false] {
+        let (_, output, errors) = run_in(home.path(), "cluster --data-dir typo --headless --duration 100ms");
+        assert_eq!((output + &errors).contains("so this is a new ring-8 cluster"), is_new, "{errors}");
+    }
+}
