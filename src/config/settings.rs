@@ -4,7 +4,7 @@ use super::NetworkName;
 use super::values::{self, ChainName, DnsSeed, MaxPerIp, NodeName, Number, OuterAddress, PeerAddress};
 use crate::rpc::{ListenAddress, PORT_OFFSET};
 use clap::builder::{PossibleValuesParser, TypedValueParser};
-use clap::{Arg, ArgAction, ArgMatches, Args, Command, FromArgMatches};
+use clap::{Arg, ArgMatches, Args, Command, FromArgMatches};
 use rumormill_node::net::Transport;
 use rumormill_node::proto::{AddressScope, Bandwidth, Config, Discovery, HostPeer, Mining, NatTraversal, Timing};
 use rumormill_node::small_set::SmallSet;
@@ -26,22 +26,19 @@ type Peers = Number<0, 10_000>;
 #[derive(Debug, Args, Deserialize, Serialize)]
 #[serde(default)]
 pub(crate) struct Settings {
-    /// Kind of network that the node runs on: lab (loopback or a local network; short timeouts) or public (the Internet; long
-    /// timeouts, only
-    /// publicly routable addresses)
+    /// lab (short timeouts, for a local network) or public (long timeouts and only public addresses, for the Internet)
     #[arg(long, value_name = "NAME", default_value = "lab")]
     pub profile: NetworkProfile,
 
-    /// Port to listen on, 0 to 65535; 0 picks a free one
+    /// Port to listen on, up to 65535; 0 picks a free one
     #[arg(value_name = "PORT", value_parser = values::port, allow_negative_numbers = true, default_value = "8080")]
     pub port: u16,
 
-    /// Peers to dial, as host:port or just a local port, up to 100. The node keeps trying any that it can't reach or resolve
+    /// Peers to dial, as host:port or a local port, up to 100. The node keeps trying any that it can't reach
     #[arg(value_name = "PEER", value_delimiter = ',')]
     pub peers: Vec<PeerAddress>,
 
-    /// Join the network of a `rumormill watch --listen`, as host:port, and show this node on its dashboard. The node then accepts
-    /// connections from other machines, unless --listen says otherwise
+    /// Join the class of a `rumormill watch --listen` at this host:port. Unless --listen is set, other machines can then connect
     #[arg(long, value_name = "PEER")]
     pub join: Option<PeerAddress>,
 
@@ -49,12 +46,11 @@ pub(crate) struct Settings {
     #[arg(long, value_name = "ADDR", value_parser = values::listen_address, default_value = "127.0.0.1")]
     pub listen: IpAddr,
 
-    /// Public address of this node, as host:port. Use it if your router forwards a different port number. A host name is resolved
-    /// again from time to time
+    /// Public host:port to give to peers, if your router forwards a different port
     #[arg(long, value_name = "HOST:PORT")]
     pub announce: Option<OuterAddress>,
 
-    /// How to encrypt connections: noise, tls, quic (over UDP) or plain (not at all, for labs). Both ends must use the same one
+    /// noise, tls, quic (over UDP) or plain (unencrypted). Both ends must use the same transport
     #[arg(long, value_name = "NAME", default_value = "noise")]
     pub transport: Transport,
 
@@ -66,11 +62,11 @@ pub(crate) struct Settings {
     #[serde(skip)]
     no_mine: bool,
 
-    /// Hash rate of the miner, in hashes per second, 1 to 10000000
+    /// Hash rate, in hashes per second, up to 10000000
     #[arg(long, value_name = "N", value_parser = values::tries, allow_negative_numbers = true, default_value = "2000")]
     pub tries: Number<1, MAX_TRIES>,
 
-    /// Number of mining threads, 1 to 64. They share the hash rate
+    /// Mining threads that share the hash rate, up to 64
     #[arg(long, value_name = "N", allow_negative_numbers = true, default_value = "1")]
     pub miner_threads: Number<1, 64>,
 
@@ -78,19 +74,19 @@ pub(crate) struct Settings {
     #[arg(long, value_name = "NAME", default_value = "lab")]
     pub chain: ChainName,
 
-    /// Name of an experiment with its own chain and data directories. Only nodes with the same name connect to each other
+    /// Name of a separate network, with its own chain and data directories
     #[arg(long, value_name = "NAME")]
     pub network: Option<NetworkName>,
 
-    /// Plot for the chain `space`, made by `rumormill plot`
+    /// Plot for the `space` chain, made by `rumormill plot`
     #[arg(long, value_name = "FILE")]
     pub plot: Option<String>,
 
-    /// Directory for the node's chain, key and node.toml. In a configuration file, a relative path starts from that file
+    /// Directory for the node's chain, key and node.toml. In a configuration file, the path is relative to that file
     #[arg(long, value_name = "DIR")]
     pub data_dir: Option<String>,
 
-    /// Keep everything in memory: a new identity and an empty chain on each start
+    /// Keep everything in memory, and start with a new key and an empty chain
     #[arg(long, default_value = "false", overrides_with = "no_ephemeral")]
     pub ephemeral: bool,
     /// Store the chain and the key
@@ -98,11 +94,11 @@ pub(crate) struct Settings {
     #[serde(skip)]
     no_ephemeral: bool,
 
-    /// Name to show on this node's dashboard and its peers': up to 16 letters, digits, '-', '_' and '.'
+    /// Name to show on dashboards: up to 16 letters, digits, '-', '_' and '.'
     #[arg(long, value_name = "NAME")]
     pub name: Option<NodeName>,
 
-    /// Dial the given peers until they answer
+    /// Dial the addresses in `peers`
     #[arg(long, hide = true, default_value = "true", overrides_with = "no_bootstrap")]
     pub bootstrap: bool,
     /// Do not dial the given peers
@@ -110,7 +106,7 @@ pub(crate) struct Settings {
     #[serde(skip)]
     no_bootstrap: bool,
 
-    /// Dial only the given peers, and look for no others. Other nodes can still dial this one
+    /// Dial only the given peers. Other nodes can still dial this one
     #[arg(long, default_value = "false", overrides_with = "no_fixed_peers")]
     pub fixed_peers: bool,
     /// Look for more peers than the given ones
@@ -118,7 +114,7 @@ pub(crate) struct Settings {
     #[serde(skip)]
     no_fixed_peers: bool,
 
-    /// Host names that resolve to addresses of nodes, up to 100. The node looks them up while it needs peers
+    /// Host names to look up when the node needs peers, up to 100
     #[arg(long = "dns-seed", value_name = "HOST", value_delimiter = ',')]
     pub dns_seeds: Vec<DnsSeed>,
 
@@ -138,7 +134,7 @@ pub(crate) struct Settings {
     #[serde(skip)]
     no_kademlia: bool,
 
-    /// Behind a router, connect to other such nodes by hole punching; introduce such peers to each other. Not over QUIC, on loopback or on Windows
+    /// Use hole punching to get through NAT, and help peers to do so
     #[arg(long, hide = true, default_value = "true", overrides_with = "no_hole_punching")]
     pub hole_punching: bool,
 
@@ -147,7 +143,7 @@ pub(crate) struct Settings {
     #[serde(skip)]
     no_hole_punching: bool,
 
-    /// Ask the router to forward the port, using UPnP. Needs a build with the cargo feature `upnp`
+    /// Ask the router to forward the port. Needs the `upnp` cargo feature
     #[arg(long, default_value = "false", overrides_with = "no_upnp")]
     pub upnp: bool,
     /// Do not ask the gateway to forward the port
@@ -155,10 +151,10 @@ pub(crate) struct Settings {
     #[serde(skip)]
     no_upnp: bool,
 
-    /// Answer JSON-RPC requests, and serve metrics
+    /// Serve JSON-RPC and metrics
     #[arg(long, hide = true, default_value = "true", overrides_with = "no_rpc")]
     pub rpc: bool,
-    /// Do not answer JSON-RPC requests
+    /// Do not serve JSON-RPC or metrics
     #[arg(long, overrides_with = "rpc")]
     #[serde(skip)]
     no_rpc: bool,
@@ -167,24 +163,23 @@ pub(crate) struct Settings {
     #[arg(long, value_name = "PORT", value_parser = values::port, allow_negative_numbers = true)]
     pub rpc_port: Option<u16>,
 
-    /// Address for the JSON-RPC server to listen on. If other machines can reach it, all requests need the token
+    /// Address of the JSON-RPC server. If other machines can reach it, every request needs the token
     #[arg(long, value_name = "ADDR", value_parser = values::listen_address, default_value = "127.0.0.1")]
     pub rpc_listen: IpAddr,
 
-    /// Maximum number of inbound connections, up to 10000
+    /// Maximum inbound connections, up to 10000
     #[arg(long, value_name = "N", allow_negative_numbers = true, default_value = "32")]
     pub max_inbound: Peers,
 
-    /// Maximum number of outbound connections, up to 10000
+    /// Maximum outbound connections, up to 10000
     #[arg(long, value_name = "N", allow_negative_numbers = true, default_value = "8")]
     pub max_outbound: Peers,
 
-    /// Number of connections that the node tries to keep, up to 10000. The default is lower if max_inbound and max_outbound allow
-    /// fewer
+    /// Connections that the node tries to keep, up to 10000. The default is capped by the two limits above
     #[arg(long, value_name = "N", allow_negative_numbers = true, default_value = "3")]
     pub min_peers: Peers,
 
-    /// Maximum number of inbound connections from one IP address (IPv6: one /64), 1 to 1000 or unlimited
+    /// Maximum inbound connections per IP address or IPv6 /64: up to 1000, or unlimited
     #[arg(long, value_name = "N", allow_negative_numbers = true)]
     pub max_per_ip: Option<MaxPerIp>,
 }
@@ -193,9 +188,9 @@ pub(crate) struct Settings {
 const DEFAULTS_IN_WORDS: [(&str, &str); 6] = [
     ("announce", "the address that peers see, with PORT"),
     ("plot", "the one in the data directory, or a small one in memory"),
-    ("data_dir", "one for each port, in the platform's data directory"),
-    ("name", "the node's short id"),
-    ("rpc_port", "PORT + 1000, or a free one if that is in use or another node needs it"),
+    ("data_dir", "one per port"),
+    ("name", "its port, as in :8080, or its address or short id where a port would be ambiguous"),
+    ("rpc_port", "PORT + 1000, or a free one if that's taken"),
     ("max_per_ip", "unlimited, or 4 with the public profile"),
 ];
 
@@ -455,18 +450,21 @@ fn to_toml(value: &Value) -> String {
     }
 }
 
-/// The table of all keys in `docs/reference/configuration.md`.
+/// The tables of all keys in `docs/reference/configuration.md`: a node's own keys and, after an empty line, those that presets have too.
 pub fn configuration_table() -> String {
-    let mut text = "| Key | Argument | Variable | Default | Description |\n|---|---|---|---|---|\n".to_owned();
+    let mut own = "| Key | Default | Description |\n|---|---|---|\n".to_owned();
+    let mut shared = "| Key | Default | Public | Description |\n|---|---|---|---|\n".to_owned();
     for key in Key::all() {
-        let argument = match key.argument.get_long() {
-            Some(long) if matches!(key.argument.get_action(), ArgAction::SetTrue) => format!("`--{long}`, `--no-{long}`"),
-            Some(long) => format!("`--{long} {}`", key.value_name()),
-            None => format!("`{}`", key.value_name()),
-        };
         let (description, default) = key.help();
         // Writing to a string cannot fail.
-        let _ = writeln!(text, "| `{}` | {argument} | `{}` | {default} | {description} |", key.name(), key.variable());
+        let _ = match key.shared {
+            None => writeln!(own, "| `{}` | {default} | {description} |", key.name()),
+            Some(SharedKey { table, key, .. }) => {
+                let both = default.strip_suffix(" with the public profile").and_then(|both| both.split_once(", or "));
+                let (lab, public) = both.unwrap_or((&default, ""));
+                writeln!(shared, "| `{table}.{key}` | {lab} | {public} | {description} |")
+            }
+        };
     }
-    text
+    format!("{own}\n{shared}")
 }

@@ -27,11 +27,14 @@ fn read(page: &str) -> String {
 fn generated_tables_are_up_to_date() {
     let mut command = Arguments::command();
     command.build();
+    let keys = rumormill::cli::configuration_table();
+    let (own_keys, tuning_keys) = keys.split_once("\n\n").unwrap();
     for (page, name, table) in [
         ("docs/reference/commands.md", "commands", commands_table(&command)),
         ("docs/reference/commands.md", "cluster", options_table(command.find_subcommand("cluster").unwrap())),
         ("docs/reference/sweeps.md", "sweep", options_table(command.find_subcommand("sweep").unwrap())),
-        ("docs/reference/configuration.md", "configuration", rumormill::cli::configuration_table()),
+        ("docs/reference/configuration.md", "configuration", format!("{own_keys}\n")),
+        ("docs/reference/configuration.md", "tuning", tuning_keys.to_owned()),
         ("docs/reference/keys.md", "keys", rumormill_ui::key_table_markdown()),
     ] {
         let text = read(page);

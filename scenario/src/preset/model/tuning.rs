@@ -23,30 +23,27 @@ pub struct Tuning {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default)]
 pub struct Relay {
-    /// Number of peers that get a new block in full. The others get its header and request the block.
+    /// How many peers get a new block in full. The rest get its header.
     #[schemars(range(max = MAX_CONNECTIONS))]
     pub fan_out: u32,
-    /// How peers get new transactions: in full until they have them from others too ("mixed"), their ids first ("announce"), or
-    /// always in full ("push").
+    /// Send transactions in full ("push"), as ids first ("announce"), or in full until a peer has other sources ("mixed").
     pub transactions: TransactionRelay,
-    /// How long new transactions are collected before they are sent. With "mixed", the first ones after a pause are sent at once.
+    /// How long to batch new transactions. With "mixed", the first ones after a pause go out at once.
     #[schemars(extend("x-default" = "5ms, or 2s with the public profile"))]
     #[schemars(schema_with = "duration", extend("maximum" = MAX_LATENCY.as_secs()))]
     pub delay: Option<Duration>,
-    /// Number of peers that get published messages in full from the start. The others get their ids and request those that they
-    /// miss.
+    /// How many peers initially get published messages in full. The rest get their ids.
     #[schemars(range(max = MAX_CONNECTIONS))]
     pub mesh: u32,
-    /// The most that a node sends to all peers together.
+    /// Upload limit for all peers together.
     #[schemars(extend("x-default" = "unlimited, or 10 MiB/s for a single node with the public profile"))]
     #[schemars(schema_with = "bandwidth_limit", extend("minimum" = MIN_SEND_BANDWIDTH, "maximum" = MAX_SEND_BANDWIDTH))]
     pub bandwidth: Option<u64>,
-    /// The most that a node sends to one peer.
+    /// Upload limit for each peer.
     #[schemars(extend("x-default" = "unlimited, or 1 MiB/s for a single node with the public profile"))]
     #[schemars(schema_with = "bandwidth_limit", extend("minimum" = MIN_SEND_BANDWIDTH, "maximum" = MAX_SEND_BANDWIDTH))]
     pub peer_bandwidth: Option<u64>,
-    /// Unrequested messages, such as pings and announcements, that a peer may send per second. The rest are ignored, and each
-    /// second's worth of them costs the peer 5 points of reputation.
+    /// Unrequested messages that a peer may send per second. Any more are ignored, and cost 5 reputation points per second's worth.
     #[schemars(extend("x-default" = "1000"))]
     #[schemars(range(min = 1, max = MAX_MESSAGE_LIMIT))]
     pub message_rate: Option<u32>,
@@ -54,7 +51,7 @@ pub struct Relay {
     #[schemars(extend("x-default" = "five times the message rate"))]
     #[schemars(range(min = 1, max = MAX_MESSAGE_LIMIT))]
     pub message_burst: Option<u32>,
-    /// How long a node remembers the transactions that it has seen, and which peers have them. It may forget them after half of this time.
+    /// How long to remember seen transactions. Some are forgotten after half that time.
     #[schemars(extend("x-default" = "5m"))]
     #[schemars(schema_with = "duration", extend("minimum" = 1, "maximum" = 3_600))]
     pub seen_time: Option<Duration>,
@@ -101,28 +98,26 @@ pub enum SyncMode {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default)]
 pub struct Sync {
-    /// How new nodes join a long chain: they validate all blocks ("full"), or start from the state after a recent block and
-    /// download older blocks later ("snapshot").
+    /// Validate every block ("full"), or start from a recent state and fetch older blocks later ("snapshot").
     #[schemars(extend("x-default" = "full"))]
     pub mode: Option<SyncMode>,
-    /// Maximum number of blocks requested from one peer at a time.
+    /// How many blocks to request from one peer at a time.
     #[schemars(extend("x-default" = "16"))]
     #[schemars(range(min = 1, max = 1_000))]
     pub parallel_downloads: Option<u32>,
-    /// Time before a block is requested again from a peer that did not send it.
+    /// How long to wait before asking the same peer for a block again.
     #[schemars(extend("x-default" = "5s"))]
     #[schemars(schema_with = "duration", extend("minimum" = 0.1))]
     pub retry: Option<Duration>,
-    /// How many blocks behind a node must be to count as in its initial block download, during which it ignores transactions.
+    /// A node this many blocks behind ignores transactions while it catches up.
     #[schemars(extend("x-default" = "1000"))]
     #[schemars(range(min = 1))]
     pub initial_download: Option<u64>,
-    /// Bandwidth for downloading blocks while a node synchronizes.
+    /// Download limit while syncing.
     #[schemars(extend("x-default" = "unlimited"))]
     #[schemars(schema_with = "bandwidth_limit", extend("minimum" = MIN_SEND_BANDWIDTH))]
     pub bandwidth: Option<u64>,
-    /// Number of recent blocks that a node keeps; others cannot download older ones from it. It also keeps those after its last two
-    /// snapshots, at most 319 blocks.
+    /// How many recent blocks to keep. A node also keeps those since its last two snapshots, at most 319.
     #[schemars(extend("x-default" = "all"))]
     #[schemars(range(min = 100))]
     pub keep_blocks: Option<u64>,
@@ -131,11 +126,11 @@ pub struct Sync {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default)]
 pub struct Reputation {
-    /// Points that a peer has to lose to be disconnected.
-    #[schemars(extend("x-default" = "20, which is a reputation of -20"))]
+    /// Points that a peer can lose before it's disconnected.
+    #[schemars(extend("x-default" = "20"))]
     #[schemars(range(min = 1, max = 100))]
     pub disconnect_after: Option<u32>,
-    /// Points that a peer has to lose to be banned.
+    /// Points that a peer can lose before it's banned.
     #[schemars(extend("x-default" = "50"))]
     #[schemars(range(min = 1, max = 100))]
     pub ban_after: Option<u32>,
@@ -143,7 +138,7 @@ pub struct Reputation {
     #[schemars(extend("x-default" = "10s, or 10m with the public profile"))]
     #[schemars(schema_with = "duration", extend("minimum" = 1))]
     pub first_ban: Option<Duration>,
-    /// Length of its second ban.
+    /// Length of a peer's second ban.
     #[schemars(extend("x-default" = "1m, or 1 day with the public profile"))]
     #[schemars(schema_with = "duration", extend("minimum" = 1))]
     pub second_ban: Option<Duration>,
@@ -156,35 +151,35 @@ pub struct Reputation {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default)]
 pub struct Discovery {
-    /// Interval between requests for addresses.
+    /// How often to ask for addresses.
     #[schemars(extend("x-default" = "5s, or 5m with the public profile"))]
     #[schemars(schema_with = "duration", extend("minimum" = 0.1))]
     pub exchange_interval: Option<Duration>,
-    /// Interval between announcements of addresses.
+    /// How often to announce addresses.
     #[schemars(extend("x-default" = "5s, or 10m with the public profile"))]
     #[schemars(schema_with = "duration", extend("minimum" = 0.1))]
     pub gossip_interval: Option<Duration>,
-    /// Interval between Kademlia lookups.
+    /// How often to run a Kademlia lookup.
     #[schemars(extend("x-default" = "5s, or 10m with the public profile"))]
     #[schemars(schema_with = "duration", extend("minimum" = 0.1))]
     pub lookup_interval: Option<Duration>,
-    /// Interval between test connections to untried addresses.
-    #[schemars(extend("x-default" = "no tests, or 2m with the public profile"))]
+    /// How often to test an untried address.
+    #[schemars(extend("x-default" = "never, or 2m with the public profile"))]
     #[schemars(schema_with = "duration", extend("minimum" = 0.1))]
     pub feeler_interval: Option<Duration>,
-    /// First pause before an address is dialed again; it doubles with each failure.
+    /// First pause before redialing an address. It doubles with each failure.
     #[schemars(extend("x-default" = "200ms, or 1s with the public profile"))]
     #[schemars(schema_with = "duration", extend("minimum" = 0.01))]
     pub first_retry: Option<Duration>,
-    /// Longest pause before an address is dialed again.
+    /// The longest pause that this doubling reaches.
     #[schemars(extend("x-default" = "5s, or 5m with the public profile"))]
     #[schemars(schema_with = "duration", extend("minimum" = 0.01))]
     pub longest_retry: Option<Duration>,
-    /// Size of the address book. A fifth of it is reserved for addresses that have answered.
+    /// Size of the address book. A fifth is reserved for addresses that have answered.
     #[schemars(extend("x-default" = "10000"))]
     #[schemars(range(min = 10, max = MAX_BOOK_ADDRESSES))]
     pub max_addresses: Option<u32>,
-    /// The most addresses that it keeps from one /24 (IPv4) or /48 (IPv6). Loopback and private networks are exempt.
+    /// Addresses to keep per IPv4 /24 or IPv6 /48. Loopback and private networks are exempt.
     #[schemars(extend("x-default" = "10"))]
     #[schemars(range(min = 1, max = ADDRESSES_PER_GROUP))]
     pub max_per_subnet: Option<u32>,
@@ -193,27 +188,27 @@ pub struct Discovery {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default)]
 pub struct Timing {
-    /// Timeout of a connection attempt.
+    /// Connection timeout.
     #[schemars(extend("x-default" = "1s, or 3s with the public profile"))]
     #[schemars(schema_with = "duration", extend("minimum" = 0.01))]
     pub connect: Option<Duration>,
-    /// Timeout of a handshake.
+    /// Handshake timeout.
     #[schemars(extend("x-default" = "3s, or longer if the links are slow"))]
     #[schemars(schema_with = "duration", extend("minimum" = 0.01))]
     pub handshake: Option<Duration>,
-    /// Interval between pings.
+    /// How often to ping each peer.
     #[schemars(extend("x-default" = "2s, or 211s with the public profile"))]
     #[schemars(schema_with = "duration", extend("minimum" = 0.1))]
     pub ping: Option<Duration>,
-    /// Timeout for the answer to a ping.
+    /// How long to wait for a pong.
     #[schemars(extend("x-default" = "6s, or 90s with the public profile"))]
     #[schemars(schema_with = "duration", extend("minimum" = 0.1))]
     pub pong: Option<Duration>,
-    /// Lowest timeout of a request.
+    /// Shortest timeout for a request.
     #[schemars(extend("x-default" = "200ms, or 2s with the public profile"))]
     #[schemars(schema_with = "duration", extend("minimum" = 0.01))]
     pub shortest_timeout: Option<Duration>,
-    /// Highest timeout of a request.
+    /// Longest timeout for a request.
     #[schemars(extend("x-default" = "20s"))]
     #[schemars(schema_with = "duration", extend("minimum" = 0.01))]
     pub longest_timeout: Option<Duration>,
