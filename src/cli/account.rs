@@ -6,7 +6,7 @@ use super::remote::{RemoteArguments, with_client};
 use crate::error::CliError;
 use crate::output::{write_stderr, write_stdout};
 use crate::rpc::{History, HistoryEntry, PaymentInfo};
-use crate::wallet::{TypedId, WalletFile, account, are_different, unconfirmed, warn_of_lag};
+use crate::wallet::{Receiver, WalletFile, account, are_different, unconfirmed, warn_of_lag};
 use rumormill_node::chain::AccountId;
 use rumormill_node::small_set::SmallSet;
 use rumormill_node::util::sanitize;
@@ -24,9 +24,9 @@ const NOTES: usize = 10;
 
 #[derive(Debug, clap::Args)]
 pub(super) struct AccountArguments {
-    /// The account; the first 8 digits are enough if the node knows it [default: the wallet's account]
+    /// The account or its first 8 digits, or a peer's name or address [default: the wallet's account]
     #[arg(value_name = "ACCOUNT")]
-    account: Option<TypedId>,
+    account: Option<Receiver>,
     /// Print JSON
     #[arg(long)]
     json: bool,
@@ -46,10 +46,10 @@ pub(super) struct HistoryArguments {
 }
 
 pub(super) fn balance(arguments: &AccountArguments) -> Result<ExitCode, CliError> {
-    let typed = TypedId::or_wallet(arguments.account.as_ref(), &arguments.file)?;
+    let typed = Receiver::or_wallet(arguments.account.as_ref(), &arguments.file)?;
     with_client(arguments.remote.node.as_deref(), &arguments.remote.token, async |client| {
         warn_of_lag(&client).await?;
-        let id = typed.account(&client).await?;
+        let id = typed.find(&client).await?;
         let account = account(&client, &id).await?;
         if arguments.json {
             write_stdout(&format!("{:#}\n", json!(account)));
@@ -81,10 +81,10 @@ pub(super) fn balance(arguments: &AccountArguments) -> Result<ExitCode, CliError
 
 /// Prints the whole history, as it arrives.
 pub(super) fn history(HistoryArguments { all, account: arguments }: &HistoryArguments) -> Result<ExitCode, CliError> {
-    let typed = TypedId::or_wallet(arguments.account.as_ref(), &arguments.file)?;
+    let typed = Receiver::or_wallet(arguments.account.as_ref(), &arguments.file)?;
     with_client(arguments.remote.node.as_deref(), &arguments.remote.token, async |client| {
         warn_of_lag(&client).await?;
-        let id = typed.account(&client).await?;
+        let id = typed.find(&client).await?;
         let unconfirmed = unconfirmed(&client, &id).await?;
         for payment in unconfirmed.iter().filter(|_| *all) {
             write_stdout(&if arguments.json { format!("{}\n", json!(payment)) } else { unconfirmed_line(payment, &id) });

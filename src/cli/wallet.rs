@@ -45,11 +45,11 @@ Examples:
 TO is an account: 64 hexadecimal digits, or the first 8 if the node knows it. The id of a node is also its account. On a terminal, TO \
 can also be what the dashboard calls a peer, such as bob or :8081. Hexadecimal digits always mean an account.")]
 pub(super) struct PayArguments {
-    /// The account of the recipient, or the name of a peer
+    /// The recipient's account, or a peer's name or address
     #[arg(value_name = "TO")]
     to: Receiver,
     /// The amount in coins, such as 12.50
-    #[arg(value_name = "AMOUNT", value_parser = coins, allow_negative_numbers = true)]
+    #[arg(value_name = "AMOUNT", value_parser = paid_amount, allow_negative_numbers = true)]
     amount: u64,
     /// Fee for the miner
     #[arg(long, value_name = "COINS", value_parser = coins, default_value = "0.01", allow_negative_numbers = true)]
@@ -68,11 +68,11 @@ pub(super) struct PayArguments {
 #[derive(Debug, clap::Args)]
 pub(super) struct FaucetArguments {
     /// The amount in coins
-    #[arg(value_name = "AMOUNT", value_parser = coins, default_value = "100", allow_negative_numbers = true)]
+    #[arg(value_name = "AMOUNT", value_parser = faucet_amount, default_value = "100", allow_negative_numbers = true)]
     amount: u64,
-    /// The account of the recipient [default: the wallet's account]
+    /// The recipient's account, or a peer's name or address [default: the wallet's account]
     #[arg(long, value_name = "ACCOUNT")]
-    to: Option<TypedId>,
+    to: Option<Receiver>,
     #[command(flatten)]
     wait: WaitArgument,
     #[command(flatten)]
@@ -159,6 +159,20 @@ impl WaitArgument {
     }
 }
 
+fn paid_amount(text: &str) -> Result<u64, String> {
+    amount(text, "the recipient comes first, as in `rumormill pay 8f3ac21e 12.50`")
+}
+
+fn faucet_amount(text: &str) -> Result<u64, String> {
+    amount(text, "give the recipient with --to, as in `rumormill faucet 50 --to 8f3ac21e`")
+}
+
+/// Reads an amount, with advice for a user who has put a recipient in its place.
+fn amount(text: &str, advice: &str) -> Result<u64, String> {
+    let is_recipient = text.parse::<TypedId>().is_ok() || text.starts_with(|first: char| first.is_alphabetic() || first == ':');
+    coins(text).map_err(|error| if is_recipient { format!("{error}; {advice}") } else { error })
+}
+
 /// Creates a wallet, or shows the account of an existing one.
 pub(super) fn create(arguments: &WalletArguments) -> Result<ExitCode, CliError> {
     if let Some(path) = arguments.file.create(arguments.plain)? {
@@ -206,7 +220,7 @@ pub(super) fn pay(arguments: &PayArguments) -> Result<ExitCode, CliError> {
 
 /// Pays from the account whose key is public on lab chains.
 pub(super) fn faucet(arguments: &FaucetArguments) -> Result<ExitCode, CliError> {
-    let to = Receiver::Account(TypedId::or_wallet(arguments.to.as_ref(), &arguments.file)?);
+    let to = Receiver::or_wallet(arguments.to.as_ref(), &arguments.file)?;
     with_client(arguments.remote.node.as_deref(), &arguments.remote.token, async |client| {
         warn_of_lag(&client).await?;
         let keys = ChainSpec::lab_faucet();

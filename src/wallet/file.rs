@@ -57,6 +57,10 @@ impl WalletFile {
             let advice = "create a wallet with `rumormill wallet`, or name one with --wallet FILE";
             return Err(CliError::Usage(format!("{} does not exist: {advice}", path.display())));
         }
+        if path.is_dir() {
+            let file = path.join("wallet");
+            return Err(CliError::Runtime(format!("--wallet takes a file, such as {}, not a directory", file.display())));
+        }
         let text = read_text(path, KEY_FILE_BYTES).map_err(|error| CliError::Runtime(format!("{}: {error}", path.display())))?;
         Ok(text.lines().map(str::trim).find(|line| line.starts_with(ENCRYPTED)).map(str::to_owned))
     }
@@ -84,11 +88,23 @@ impl WalletFile {
 }
 
 fn load_plain(path: &Path) -> Result<KeyPair, CliError> {
-    identity::load(path)?.ok_or_else(|| damaged(path))
+    match identity::load(path) {
+        // Protecting it wouldn't help.
+        Err(StoreError::KeyExposed { .. }) if !has_key(path) => Err(damaged(path)),
+        loaded => loaded?.ok_or_else(|| damaged(path)),
+    }
+}
+
+fn has_key(path: &Path) -> bool {
+    // A key has as many digits as an account.
+    read_text(path, KEY_FILE_BYTES).is_ok_and(|text| text.lines().any(|line| line.trim().parse::<AccountId>().is_ok()))
 }
 
 fn damaged(path: &Path) -> CliError {
-    CliError::Runtime(format!("{} is not a wallet, or it is damaged: restore it from a backup", path.display()))
+    CliError::Runtime(format!(
+        "{} is not a wallet, or it is damaged: check --wallet, or restore it from a backup",
+        path.display()
+    ))
 }
 
 fn not_writable(path: &Path, error: &dyn std::fmt::Display) -> CliError {

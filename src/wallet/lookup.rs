@@ -1,6 +1,5 @@
 //! Asks a node about accounts and payments, also by their short ids.
 
-use super::WalletFile;
 use crate::error::CliError;
 use crate::rpc::client::{CallError, Client, ClientError};
 use crate::rpc::limits::SHORT_ID_DIGITS;
@@ -29,12 +28,13 @@ impl FromStr for TypedId {
     }
 }
 
-impl TypedId {
-    /// The given id, or else the account of the wallet.
-    pub(crate) fn or_wallet(given: Option<&Self>, wallet: &WalletFile) -> Result<Self, CliError> {
-        given.cloned().map_or_else(|| Ok(Self(wallet.account()?.to_string())), Ok)
+impl From<AccountId> for TypedId {
+    fn from(account: AccountId) -> Self {
+        Self(account.to_string())
     }
+}
 
+impl TypedId {
     pub(crate) fn is_short(&self) -> bool {
         self.0.len() < ID_DIGITS
     }

@@ -4,7 +4,7 @@ use super::lookup::{account, payment};
 use crate::error::CliError;
 use crate::rpc::client::{CallError, Client};
 use crate::rpc::{AccountInfo, RpcError};
-use rumormill_node::chain::{AccountId, ChainId, KeyPair, Transaction, Transfer, TxId};
+use rumormill_node::chain::{AccountId, ChainId, ChainSpec, KeyPair, Transaction, Transfer, TxId};
 use rumormill_scenario::values::format;
 use serde_json::{Value, json};
 use std::time::Duration;
@@ -68,13 +68,14 @@ fn check_balance(from: &AccountId, payer: &AccountInfo, amount: u64, fee: u64) -
     }
     let [balance, pending, amount, fee] = [payer.balance, payer.pending_out, amount, fee].map(format::coins);
     let pending = if payer.pending_out > 0 {
-        format!("of which waiting payments take {pending}, and the rest")
+        format!("of which pending payments take {pending}, and the rest")
     } else {
         "which".to_owned()
     };
+    let is_faucet = *from == ChainSpec::lab_faucet().account_id();
+    let advice = if is_faucet { "that's the faucet, so ask for less" } else { "get some with `rumormill faucet`" };
     Err(CliError::Runtime(format!(
-        "the payer {} has {balance} coins, {pending} is less than {amount} and the fee of {fee}; on a lab chain, get some with \
-         `rumormill faucet`",
+        "the payer {} has {balance} coins, {pending} is less than {amount} and the fee of {fee}; {advice}",
         from.short()
     )))
 }

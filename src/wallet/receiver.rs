@@ -1,5 +1,6 @@
-//! The receiver of a payment, as the user names it.
+//! An account as the user names it: by its id, or by the node that owns it.
 
+use super::WalletFile;
 use super::lookup::{TypedId, parse_id};
 use crate::error::CliError;
 use crate::output::write_stderr;
@@ -29,24 +30,35 @@ impl FromStr for Receiver {
         if !text.bytes().all(|digit| digit.is_ascii_hexdigit()) {
             return Ok(Self::Name(text.to_owned()));
         }
-        let hint = if text.parse::<u16>().is_ok() { format!(". The peer on this port is :{text}") } else { String::new() };
+        let hint = match text.parse::<u16>() {
+            Ok(port) => format!(". The peer on this port is :{port}"),
+            Err(_) => ". If that's a peer's name, give its address instead".to_owned(),
+        };
         text.parse().map(Self::Account).map_err(|error| error + &hint)
     }
 }
 
 impl Receiver {
-    /// The account that the user means. A short id is completed on standard error.
-    pub(crate) async fn account(&self, client: &Client) -> Result<AccountId, CliError> {
+    /// The given account, or else that of the wallet.
+    pub(crate) fn or_wallet(given: Option<&Self>, wallet: &WalletFile) -> Result<Self, CliError> {
+        given.cloned().map_or_else(|| Ok(Self::Account(wallet.account()?.into())), Ok)
+    }
+
+    /// The account that the user means.
+    pub(crate) async fn find(&self, client: &Client) -> Result<AccountId, CliError> {
         match self {
             Self::Name(name) => find(client, name).await,
-            Self::Account(typed) => {
-                let account = typed.account(client).await?;
-                if typed.is_short() {
-                    write_stderr(format_args!("the receiver is {account}"));
-                }
-                Ok(account)
-            }
+            Self::Account(typed) => typed.account(client).await,
         }
+    }
+
+    /// The same for an account that gets coins. A short id is completed on standard error.
+    pub(crate) async fn account(&self, client: &Client) -> Result<AccountId, CliError> {
+        let account = self.find(client).await?;
+        if matches!(self, Self::Account(typed) if typed.is_short()) {
+            write_stderr(format_args!("the receiver is {account}"));
+        }
+        Ok(account)
     }
 }
 
@@ -70,11 +82,13 @@ async fn find(client: &Client, wanted: &str) -> Result<AccountId, CliError> {
         let claimed = name.split('#').next().unwrap_or_default();
         name.eq_ignore_ascii_case(wanted)
             || claimed.eq_ignore_ascii_case(wanted)
+            || node.address == wanted
             || wanted.starts_with(':') && node.address.ends_with(wanted)
     };
     let ids: SmallSet<_> = known.iter().filter(is_wanted).map(|node| node.id.as_str()).collect();
     match &Vec::from_iter(ids)[..] {
         [id] => parse_id(id),
+        [] if wanted.starts_with("0x") => Err(CliError::Usage("write the account without 0x".to_owned())),
         [] => {
             let names: Vec<_> = known.iter().map(name).collect::<SmallSet<_>>().into_iter().take(LISTED).collect();
             Err(CliError::Usage(format!("no peer is called {wanted}: write an account, or a name such as {}", names.join(", "))))

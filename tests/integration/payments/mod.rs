@@ -244,3 +244,37 @@ fn simulated_cluster_takes_payments() {
         assert!(refused.to_string().contains("--engine sockets"), "{refused}");
     });
 }
+
+#[test]
+fn accounts_can_be_named_by_their_node() {
+    let home = tempfile::tempdir().unwrap();
+    let home = home.path();
+    let _node = quiet_node(home, &["--name", "alice"]);
+    assert_eq!(command(home, &["faucet", "5", "--to", "alice"]).0, Some(0));
+    mine(home, 1);
+    for name in ["alice", &status(home, "address")] {
+        assert_eq!(command(home, &["balance", name]).1, "55.01\n");
+    }
+    assert!(command(home, &["history", "alice"]).1.contains("+5.00"));
+}
+
+#[test]
+fn mistakes_with_the_wallet_get_a_remedy() {
+    let home = tempfile::tempdir().unwrap();
+    let home = home.path();
+    let _node = quiet_node(home, &[]);
+    let account = "ab".repeat(32);
+    let notes = home.join("notes.txt");
+    std::fs::write(&notes, "milk\n").unwrap();
+    for (arguments, words) in [
+        (&["pay", "12.50", &account][..], "the recipient comes first"),
+        (&["faucet", &account], "with --to"),
+        (&["faucet", "99999999999", "--to", &account], "ask for less"),
+        (&["balance", &format!("0x{account}")], "without 0x"),
+        (&["balance", "--wallet", home.to_str().unwrap()], "takes a file"),
+    ] {
+        let (_, _, errors) = command(home, arguments);
+        assert!(errors.contains(words), "{arguments:?}: {errors}");
+    }
+    assert!(!command(home, &["balance", "--wallet", notes.to_str().unwrap()]).2.contains("chmod"));
+}
