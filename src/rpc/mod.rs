@@ -41,6 +41,7 @@ pub(crate) use methods::{
     RpcError, SUBSCRIBE, document,
     node::SyncStatus,
     overview::{MissingPeer, Overview},
+    parameter_names, similar_method, works_on,
 };
 #[cfg(feature = "rpc")]
 pub use server::{Access, Caller, RpcServer, answer, request_move};

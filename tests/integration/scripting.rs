@@ -118,6 +118,29 @@ fn rpc_lists_the_methods_and_fails_with_1() {
 }
 
 #[test]
+fn rpc_leads_from_a_wrong_call_to_the_right_one() {
+    let home = tempfile::tempdir().unwrap();
+    let home = home.path();
+    let _cluster = start_in(home, "cluster hello --data-dir lab");
+    output_of(home, "status lab --wait");
+    for (call, expected, words) in [
+        ("lab_fault kill=n2", 1, "fault=kill=n2"),
+        ("lab_fault fault=kill=n2 for=20s", 1, "lab_fault 'fault=kill=n2 for=20s'"),
+        ("chain_block 1", 2, "rumormill rpc chain_block block=1"),
+        ("chain_block height=1", 1, "rumormill rpc chain_block block=1"),
+        ("getblockcount", 1, "`rumormill rpc` lists them"),
+    ] {
+        let (code, _, errors) = run_in(home, &format!("rpc {call}"));
+        assert!(code == Some(expected) && errors.contains(words), "{call}: {errors}");
+    }
+    assert!(output_of(home, "rpc lab_fault --help").contains("remove=n0"));
+
+    let nodes = result_when(home, "node_list", |_| true);
+    let address = nodes[2]["address"].as_str().unwrap();
+    assert!(output_of(home, &format!("rpc lab_fault fault=kill={address}")).contains("n2"));
+}
+
+#[test]
 fn rpc_explains_a_method_without_a_node() {
     let home = tempfile::tempdir().unwrap();
     let home = home.path();

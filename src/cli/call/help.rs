@@ -5,11 +5,10 @@ use crate::cli::help::group_commands;
 use crate::cli::remote::RemoteArguments;
 use crate::error::CliError;
 use crate::output::check_stdout;
-use crate::rpc::SUBSCRIBE;
+use crate::rpc::{SUBSCRIBE, similar_method, works_on};
 use clap::{Arg, Args, Command, CommandFactory};
 use rumormill_node::util::sanitize;
 use rumormill_scenario::values::shell;
-use rumormill_scenario::values::toml_errors::nearest;
 use serde_json::Value;
 
 /// Prints the page that Clap has for the command.
@@ -22,7 +21,8 @@ pub(super) fn print_for_command() {
 
 /// The page of a method: what it does, an example, and its parameters.
 pub(super) fn of_method(methods: &[Value], name: &str) -> Result<String, CliError> {
-    let method = methods.iter().find(|method| method["name"] == name).ok_or_else(|| unknown_method(methods, name))?;
+    let method =
+        methods.iter().find(|method| method["name"] == name).ok_or_else(|| CliError::Usage(unknown_method(methods, name)))?;
 
     let mut command = Command::new(format!("rumormill rpc {name}")).disable_help_flag(true);
     for parameter in items(&method["params"]) {
@@ -36,24 +36,17 @@ pub(super) fn of_method(methods: &[Value], name: &str) -> Result<String, CliErro
     Ok(format!("{about}\nExample:\n  {}\n\n{usage}", example(method)))
 }
 
-fn unknown_method(methods: &[Value], name: &str) -> CliError {
-    let names = methods.iter().map(|method| text(&method["name"]));
-    let advice = match nearest(name, names) {
+pub(super) fn unknown_method(methods: &[Value], name: &str) -> String {
+    let names: Vec<&str> = methods.iter().map(|method| text(&method["name"])).collect();
+    let advice = match similar_method(name, &names) {
         Some(similar) => format!("did you mean `{similar}`?"),
         None => "`rumormill rpc` lists them".to_owned(),
     };
-    CliError::Usage(format!("there is no method `{}`: {advice}", sanitize(name)))
+    format!("there is no method `{}`: {advice}", sanitize(name))
 }
 
 fn description(method: &Value) -> String {
-    let restriction = if method["x-sockets"] == true {
-        " Not in a simulation, and not with `--processes`."
-    } else if method["x-in-process"] == true {
-        " Not with `--processes`."
-    } else {
-        ""
-    };
-    format!("{}{restriction}", text(&method["description"]))
+    format!("{} It works on {}.", text(&method["description"]), works_on(method))
 }
 
 /// A parameter as Clap lists it: `<depth=INTEGER>`, or in square brackets if it is optional.
@@ -63,7 +56,7 @@ fn argument(parameter: &Value) -> Arg {
 }
 
 /// The JSON types that a schema allows, in capitals. `null` is the same as omitting the parameter.
-fn kinds(schema: &Value) -> Vec<String> {
+pub(super) fn kinds(schema: &Value) -> Vec<String> {
     let mut found = Vec::new();
     for kind in items(&schema["type"]).iter().chain([&schema["type"]]) {
         if kind.is_string() && kind != "null" {

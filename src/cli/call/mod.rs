@@ -5,9 +5,11 @@ mod help;
 use super::remote::{RemoteArguments, with_client};
 use crate::error::CliError;
 use crate::output::{align, write_stdout};
-use crate::rpc::{SUBSCRIBE, document};
+use crate::rpc::client::CallError;
+use crate::rpc::{RpcError, SUBSCRIBE, document, parameter_names};
 use rumormill_node::shared_sort::SharedSort;
 use rumormill_node::util::sanitize;
+use rumormill_scenario::values::shell;
 use serde_json::{Map, Value};
 use std::process::ExitCode;
 
@@ -19,8 +21,8 @@ pub(super) struct CallArguments {
     #[arg(value_name = "METHOD")]
     method: Option<String>,
     /// Its parameters. Write lists and objects as JSON
-    #[arg(value_name = "NAME=VALUE", value_parser = parameter)]
-    parameters: Vec<(String, String)>,
+    #[arg(value_name = "NAME=VALUE")]
+    parameters: Vec<String>,
     #[command(flatten)]
     remote: RemoteArguments,
     /// Print help, or the parameters of METHOD and an example
@@ -42,11 +44,8 @@ Examples:
 
 The result is printed as JSON. The exit code is 1 if the call fails.";
 
-fn parameter(text: &str) -> Result<(String, String), &'static str> {
-    match text.split_once('=') {
-        Some((name, value)) if !name.is_empty() => Ok((name.to_owned(), value.to_owned())),
-        _ => Err("write NAME=VALUE, as in blocks=3"),
-    }
+fn parameter(word: &str) -> Option<(&str, &str)> {
+    word.split_once('=').filter(|(name, _)| !name.is_empty())
 }
 
 pub(super) fn run(arguments: &CallArguments) -> Result<ExitCode, CliError> {
@@ -71,19 +70,67 @@ pub(super) fn run(arguments: &CallArguments) -> Result<ExitCode, CliError> {
     }
 
     let method = methods.iter().find(|method| method["name"] == **name).unwrap_or(&Value::Null);
-    let mut parameters = Map::new();
-    for (name, text) in &arguments.parameters {
-        if parameters.insert(name.clone(), value(text, schema(method, name))).is_some() {
-            return Err(CliError::Usage(format!("the parameter {name} is given twice")));
-        }
-    }
+    let words = &arguments.parameters;
+    let parameters = read_parameters(method, words)?;
 
     with_client(arguments.remote.node.as_deref(), &arguments.remote.token, async |client| {
-        let result = client.call::<Value>(name, parameters.into()).await;
-        let result = result.map_err(|error| CliError::Runtime(sanitize(&error.to_string())))?;
-        write_stdout(&format!("{result:#}\n"));
-        Ok(ExitCode::SUCCESS)
+        // A node of a later version may know methods and parameters that this one doesn't, so it has the last word.
+        let error = match client.try_call::<Value>(name, parameters.into()).await {
+            Ok(result) => {
+                write_stdout(&format!("{result:#}\n"));
+                return Ok(ExitCode::SUCCESS);
+            }
+            Err(error) => error,
+        };
+        Err(CliError::Runtime(match error {
+            CallError::Rejected { code: Some(RpcError::UNKNOWN_METHOD), .. } if method.is_null() => {
+                help::unknown_method(methods, name)
+            }
+            CallError::Rejected { code: Some(RpcError::INVALID_PARAMETERS), .. } => format!("{error}{}", tip(method, words)),
+            _ => error.to_string(),
+        }))
     })
+}
+
+fn read_parameters(method: &Value, words: &[String]) -> Result<Map<String, Value>, CliError> {
+    let mut parameters = Map::new();
+    for word in words {
+        let Some((name, text)) = parameter(word) else {
+            let names = parameter_names(method);
+            let names = if names.is_empty() { String::new() } else { format!(". The names are: {}", names.join(", ")) };
+            let word = sanitize(word);
+            return Err(CliError::Usage(format!(
+                "write each parameter as NAME=VALUE, not as `{word}`{names}{}",
+                example(method)
+            )));
+        };
+        if parameters.insert(name.to_owned(), value(text, schema(method, name))).is_some() {
+            return Err(CliError::Usage(format!("the parameter {} is given twice", sanitize(name))));
+        }
+    }
+    Ok(parameters)
+}
+
+/// A command that works, for a user who has left out a parameter or made one up.
+fn tip(method: &Value, words: &[String]) -> String {
+    let known = parameter_names(method);
+    let given: Vec<&str> = words.iter().filter_map(|word| Some(parameter(word)?.0)).collect();
+    let is_made_up = given.iter().any(|name| !known.contains(name));
+
+    // A fault's own keys look just like parameters.
+    if is_made_up && method["name"] == "lab_fault" {
+        let keys: Vec<&str> = words.iter().map(|word| word.strip_prefix("fault=").unwrap_or(word)).collect();
+        let fault = shell::quote(&format!("fault={}", sanitize(&keys.join(" ")))).to_string();
+        return format!("\n\n  tip: the whole fault is one parameter: rumormill rpc lab_fault {fault}");
+    }
+
+    let mut described = method["params"].as_array().into_iter().flatten();
+    let is_incomplete = described.any(|one| one["required"] == true && !given.iter().any(|name| one["name"] == *name));
+    if is_made_up || is_incomplete { example(method) } else { String::new() }
+}
+
+fn example(method: &Value) -> String {
+    if method.is_null() { String::new() } else { format!("\n\n  example: {}", help::example(method)) }
 }
 
 /// A line for each method, with the first sentence of its description.
@@ -106,11 +153,13 @@ fn schema<'a>(method: &'a Value, name: &str) -> &'a Value {
 
 /// What a text means. It stays text if the parameter wants that, or if it is no JSON.
 fn value(text: &str, schema: &Value) -> Value {
-    let kind = &schema["type"];
-    let wants_text = kind == "string" || kind.as_array().is_some_and(|kinds| kinds.iter().any(|kind| kind == "string"));
+    let kinds = help::kinds(schema);
     // An id can consist of decimal digits, or look like 12e34.
     let is_id = text.len() == 64 && text.bytes().all(|digit| digit.is_ascii_hexdigit());
-    if wants_text || is_id {
+    let is_height = kinds.iter().any(|kind| kind == "INTEGER") && text.parse::<u64>().is_ok();
+    let is_hexadecimal = text.bytes().all(|digit| digit.is_ascii_hexdigit());
+    let is_short_id = kinds.iter().any(|kind| kind == "STRING") && is_hexadecimal && !is_height;
+    if kinds == ["STRING"] || is_id || is_short_id {
         return text.into();
     }
     serde_json::from_str(text).unwrap_or_else(|_| text.into())
@@ -135,6 +184,8 @@ mod tests {
         assert_eq!(typed("net_connect", "address", "8081"), json!("8081"));
         assert_eq!(typed("lab_partition", "nodes", r#"["n0"]"#), json!(["n0"]));
         assert_eq!(typed("node_pay", "to", &id), json!(id));
+        assert_eq!(typed("chain_block", "block", "12"), json!(12));
+        assert_eq!(typed("chain_block", "block", "12345e12"), json!("12345e12"));
         assert_eq!(typed("chain_tip", "unknown", "a=b"), json!("a=b"));
     }
 

@@ -1,6 +1,6 @@
 //! The client's end of a connection to the server: calls at the same time, and subscriptions.
 
-use crate::rpc::limits::RESPONSE_BYTES;
+use crate::rpc::limits::{REQUEST_BYTES, RESPONSE_BYTES};
 use crate::timer;
 use futures_util::{SinkExt, StreamExt};
 use rumormill_node::small_map::SmallMap;
@@ -146,12 +146,20 @@ struct Waiting {
 }
 
 impl Waiting {
-    /// Returns the request of a call.
-    fn add(&mut self, call: Call) -> String {
+    /// Returns the request of a call, or refuses one that's too long. The server's refusal has no id, so it would answer no call.
+    fn add(&mut self, call: Call) -> Option<String> {
         self.last += 1;
         let request = json!({ "jsonrpc": "2.0", "id": self.last, "method": call.method, "params": call.parameters });
+        let request = request.to_string();
+        if request.len() > REQUEST_BYTES {
+            let message =
+                format!("the request has {} bytes, but the limit is {REQUEST_BYTES}: send less at a time", request.len());
+            let _ = call.answer.send(Err(CallError::Rejected { code: None, message }));
+            return None;
+        }
+
         self.calls.insert(self.last, call);
-        request.to_string()
+        Some(request)
     }
 
     /// Passes a message on. Returns the number of a subscription that nobody reads any more.
@@ -186,10 +194,11 @@ async fn serve(mut socket: WebSocketStream<TcpStream>, mut calls: mpsc::Receiver
     let mut pings = timer::every(PING, heard + PING);
     loop {
         let sent = tokio::select! {
-            call = calls.recv() => match call {
-                Some(call) => socket.send(Message::text(waiting.add(call))).await,
-                None => return,
-            },
+            call = calls.recv() => {
+                let Some(call) = call else { return };
+                let Some(request) = waiting.add(call) else { continue };
+                socket.send(Message::text(request)).await
+            }
             received = socket.next() => {
                 let Some(Ok(message)) = received else { return };
                 heard = Instant::now();

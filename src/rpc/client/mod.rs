@@ -30,9 +30,7 @@ const LOOKUP_TIMEOUT: Duration = Duration::from_secs(15);
 
 #[derive(Debug, thiserror::Error)]
 pub enum ClientError {
-    #[error(
-        "no running node was found: start one with `rumormill node`, or name one of another user as PORT, or on another machine as HOST:PORT"
-    )]
+    #[error("no running node was found: start one with `rumormill node`, or give its port or address")]
     NoNode,
     #[error(
         "several nodes are running: {all}. Name one, as in `rumormill status {first}` or `--node {first}`",

@@ -1,6 +1,7 @@
 //! `chain_` and `mempool_`: blocks, accounts and transactions.
 
 use super::Access::{Read, Write};
+use super::short_ids::{self, is_short_id};
 use super::{Call, NoParameters, Registry, RpcError, nonces, payments};
 use crate::rpc::examples;
 use crate::rpc::limits::{ENTRIES, SEARCHED_BLOCKS};
@@ -13,32 +14,32 @@ use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
 pub(super) fn add(methods: &mut Registry) {
-    methods.add_in_process("chain_tip", Read, "Returns the header of the last block.", tip);
+    methods.add_in_process("chain_tip", Read, "Returns the latest block's header.", tip);
     methods.add_in_process(
         "chain_block",
         Read,
-        "Returns a block with its transactions, or null if the node does not have it.",
+        "Returns a block with its transactions, or null if the node doesn't have it.",
         block,
     );
-    methods.add_in_process("chain_headers", Read, "Returns headers of the main chain.", headers);
-    methods.add_in_process("chain_account", Read, "Returns the balance of an account.", account);
+    methods.add_in_process("chain_headers", Read, "Returns a range of headers from the main chain.", headers);
+    methods.add_in_process("chain_account", Read, "Returns an account's balance and next nonce.", account);
     methods.add_in_process("chain_transaction", Read, TRANSACTION, transaction);
     methods.add_in_process("chain_history", Read, HISTORY, history);
-    methods.add_in_process("chain_forks", Read, "Lists the tips of all known branches, the heaviest first.", forks);
+    methods.add_in_process("chain_forks", Read, "Lists the tips of all known branches, heaviest first.", forks);
     methods.add_in_process("mempool_status", Read, "Returns the size of the mempool.", mempool);
-    methods.add_in_process("mempool_transactions", Read, "Lists transactions in the mempool, the highest fees first.", pending);
+    methods.add_in_process("mempool_transactions", Read, "Lists up to 1,000 pending transactions, highest fee first.", pending);
     methods.add_in_process(
         "mempool_submit",
         Write,
-        "Submits a signed transaction, which the node keeps. Returns its id once it is stored.",
+        "Submits a transaction that you've signed, and returns its id once the node has stored it.",
         submit,
     );
 }
 
-const TRANSACTION: &str = "Finds a transaction in the mempool or in the last 1,000 blocks. Returns null if it is in neither.";
-const HISTORY: &str = "Lists the transactions and rewards of an account, the newest first. A call reads up to 1,000 blocks. For older entries, call it again with `before` set to the returned `next`.";
+const TRANSACTION: &str = "Finds a transaction in the mempool or the last 1,000 blocks, or returns null.";
+const HISTORY: &str = "Lists an account's transactions and rewards, newest first. Each call reads up to 1,000 blocks.";
 
-/// A header of a block.
+/// A block's header.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 pub(crate) struct HeaderInfo {
     /// 64 hexadecimal digits.
@@ -88,14 +89,14 @@ struct BlockInfo {
     transactions: Vec<TransferInfo>,
 }
 
-/// A transaction between accounts. Amounts are in hundredths of a coin.
+/// A transaction. Amounts are in hundredths of a coin.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 pub struct TransferInfo {
     /// 64 hexadecimal digits.
     pub id: String,
-    /// The account of the sender.
+    /// The sender's account.
     pub from: String,
-    /// The account of the recipient.
+    /// The recipient's account.
     pub to: String,
     pub amount: u64,
     pub fee: u64,
@@ -114,22 +115,28 @@ impl From<&Transaction> for TransferInfo {
 #[schemars(untagged, inline)]
 enum HeightOrId {
     Height(u64),
-    Id(#[schemars(with = "String")] BlockId),
+    Id(String),
 }
 
 impl<'de> Deserialize<'de> for HeightOrId {
     fn deserialize<D: serde::Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         let value = serde_json::Value::deserialize(deserializer)?;
-        let height = value.as_u64().map(Self::Height);
-        let found = height.or_else(|| value.as_str()?.parse().ok().map(Self::Id));
-        found.ok_or_else(|| serde::de::Error::custom(format!("{value} is neither a height nor an id (64 hexadecimal digits)")))
+        let text = value.as_str().map_or_else(|| value.to_string(), str::to_owned);
+
+        // The dashboard groups the digits of a height. With leading zeros, they are the start of an id.
+        let digits = text.replace(',', "");
+        match digits.parse::<u64>() {
+            Ok(height) if height.to_string() == digits => Ok(Self::Height(height)),
+            _ if is_short_id(&text) => Ok(Self::Id(text)),
+            _ => Err(serde::de::Error::custom("expected a height or an id, which chain_tip returns for the latest block")),
+        }
     }
 }
 
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct BlockQuery {
-    /// The height of a block on the main chain, or the id of any block.
+    /// A height on the main chain, or any block's id.
     #[schemars(extend("examples" = [1]))]
     block: HeightOrId,
 }
@@ -137,8 +144,12 @@ struct BlockQuery {
 async fn block(call: Call<BlockQuery>) -> Result<Option<BlockInfo>, RpcError> {
     let client = call.any_client()?;
     let id = match call.parameters.block {
-        HeightOrId::Id(id) => Some(id),
-        HeightOrId::Height(height) => client.query(move |state| state.ledger().at_height(height)).await?,
+        HeightOrId::Id(text) => short_ids::block(&client, &text).await?,
+        HeightOrId::Height(height) => match client.query(move |state| state.ledger().at_height(height)).await? {
+            // One short id in 40 has only decimal digits.
+            None if is_short_id(&height.to_string()) => short_ids::block(&client, &height.to_string()).await?,
+            id => id,
+        },
     };
     let Some(id) = id else { return Ok(None) };
     let Some(block) = client.block(id).await? else { return Ok(None) };
@@ -151,10 +162,10 @@ async fn block(call: Call<BlockQuery>) -> Result<Option<BlockInfo>, RpcError> {
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct HeaderRange {
-    /// Height of the first header.
+    /// The first header's height.
     #[schemars(extend("examples" = [1]))]
     from: u64,
-    /// Number of headers, up to 1,000, which is the default.
+    /// Defaults to the maximum of 1,000.
     #[schemars(extend("examples" = [10]))]
     count: Option<usize>,
 }
@@ -173,9 +184,9 @@ async fn headers(call: Call<HeaderRange>) -> Result<Vec<HeaderInfo>, RpcError> {
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub(super) struct AccountQuery {
-    /// 64 hexadecimal digits.
-    #[schemars(with = "String", extend("examples" = [examples::ID]))]
-    pub(super) account: AccountId,
+    /// The account, or the node that owns it.
+    #[schemars(extend("examples" = [examples::ID]))]
+    pub(super) account: String,
 }
 
 /// An account.
@@ -189,7 +200,7 @@ pub struct AccountInfo {
     pub next_nonce: u64,
     /// The number of the chain, which transactions contain.
     pub chain: u32,
-    /// What payments that wait for a block will add to the balance.
+    /// What pending payments will add to the balance.
     #[serde(default)]
     pub pending_in: u64,
     /// What they will take from it, with their fees.
@@ -198,7 +209,7 @@ pub struct AccountInfo {
 }
 
 async fn account(call: Call<AccountQuery>) -> Result<AccountInfo, RpcError> {
-    let id = call.parameters.account;
+    let id = call.account(&call.parameters.account).await?;
     let find = move |state: &State| {
         let account = state.ledger().state().get(&id).unwrap_or_default();
         let (next_nonce, chain) = (state.next_nonce(&id), state.ledger().spec().chain.0);
@@ -219,23 +230,24 @@ async fn account(call: Call<AccountQuery>) -> Result<AccountInfo, RpcError> {
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub(super) struct TransactionQuery {
-    /// The id of a transaction, 64 hexadecimal digits.
-    #[schemars(with = "String", extend("examples" = [examples::ID]))]
-    pub(super) id: TxId,
+    /// The transaction's id.
+    #[schemars(extend("examples" = [examples::ID]))]
+    pub(super) id: String,
 }
 
 /// Where a transaction is.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 pub struct TransactionInfo {
     pub transfer: TransferInfo,
-    /// Height of its block; `null`: it is in the mempool.
+    /// Its block's height, or `null` while it's in the mempool.
     pub height: Option<u64>,
     /// Number of blocks from its own to the tip.
     pub confirmations: u64,
 }
 
 async fn transaction(call: Call<TransactionQuery>) -> Result<Option<TransactionInfo>, RpcError> {
-    let (client, id) = (call.any_client()?, call.parameters.id);
+    let client = call.any_client()?;
+    let Some(id) = short_ids::payment(&client, &call.parameters.id).await? else { return Ok(None) };
     if let Some(pending) = client.query(move |state| state.mempool().get(&id).copied()).await? {
         return Ok(Some(TransactionInfo { transfer: (&pending).into(), height: None, confirmations: 0 }));
     }
@@ -259,7 +271,7 @@ pub(super) async fn find_in_blocks(client: &NodeClient, tip: u64, id: &TxId) -> 
 }
 
 /// The last blocks of the main chain below a height, the highest first, up to [`SEARCHED_BLOCKS`].
-struct Blocks<'a> {
+pub(super) struct Blocks<'a> {
     client: &'a NodeClient,
     /// The height of the last block that was read.
     next: u64,
@@ -269,7 +281,7 @@ struct Blocks<'a> {
 }
 
 impl<'a> Blocks<'a> {
-    async fn below(client: &'a NodeClient, height: u64) -> Result<Self, RpcError> {
+    pub(super) async fn below(client: &'a NodeClient, height: u64) -> Result<Self, RpcError> {
         let list = move |state: &State| {
             let block = |height| state.ledger().at_height(height).map(|id| (id, state.ledger().body(&id)));
             (height.saturating_sub(SEARCHED_BLOCKS)..height).map(block).collect()
@@ -277,7 +289,7 @@ impl<'a> Blocks<'a> {
         Ok(Self { client, next: height, unread: client.query(list).await? })
     }
 
-    async fn next(&mut self) -> Result<Option<Arc<Block>>, RpcError> {
+    pub(super) async fn next(&mut self) -> Result<Option<Arc<Block>>, RpcError> {
         while let Some(listed) = self.unread.pop() {
             self.next -= 1;
             let block = match listed {
@@ -296,26 +308,26 @@ impl<'a> Blocks<'a> {
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct HistoryQuery {
-    /// 64 hexadecimal digits.
-    #[schemars(with = "String", extend("examples" = [examples::ID]))]
-    account: AccountId,
-    /// Reads only blocks below this height: the `next` of the previous result.
+    /// The account, or the node that owns it.
+    #[schemars(extend("examples" = [examples::ID]))]
+    account: String,
+    /// Read only blocks below this height. Pass the previous result's `next` to get older entries.
     before: Option<u64>,
 }
 
-/// A part of an account's history.
+/// One page of an account's history.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 pub struct History {
     /// The newest first.
     pub entries: Vec<HistoryEntry>,
-    /// For the next call; `null`: this is the end.
+    /// The `before` for the next call, or `null` at the end.
     pub next: Option<u64>,
     /// The node has all blocks from this height on. Above 1, entries of older blocks are missing.
     #[serde(default)]
     pub first_block: u64,
 }
 
-/// A change of an account's balance. Amounts are in hundredths of a coin.
+/// A change to an account's balance. Amounts are in hundredths of a coin.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 pub struct HistoryEntry {
     pub height: u64,
@@ -323,7 +335,7 @@ pub struct HistoryEntry {
     pub time: u64,
     /// `sent`, `received` or `mined`.
     pub kind: String,
-    /// Without the fee; of a mined block, its reward and fees.
+    /// Excludes the fee. For a mined block, it's the reward plus the fees.
     pub amount: u64,
     /// What the account paid to the miner.
     pub fee: u64,
@@ -335,7 +347,9 @@ pub struct HistoryEntry {
 }
 
 async fn history(call: Call<HistoryQuery>) -> Result<History, RpcError> {
-    let (client, HistoryQuery { account, before }) = (call.any_client()?, call.parameters);
+    let client = call.any_client()?;
+    let account = call.account(&call.parameters.account).await?;
+    let before = call.parameters.before;
     let (tip, spec) = client.query(|state| (state.ledger().tip().height, Arc::clone(state.ledger().spec()))).await?;
     let first_before = client.query(|state| state.ledger().first_block()).await?;
     let mut blocks = Blocks::below(&client, before.unwrap_or(u64::MAX).min(tip + 1)).await?;
@@ -390,7 +404,7 @@ struct ForkInfo {
     length: u64,
     /// Total work, as a decimal number.
     work: String,
-    /// `main`, `valid`, `invalid`, or `headers` if blocks are missing.
+    /// `main`, `valid`, `invalid` or `headers`, which means that blocks are missing.
     state: &'static str,
 }
 
@@ -446,25 +460,26 @@ async fn pending(call: Call<NoParameters>) -> Result<Vec<TransferInfo>, RpcError
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct SignedTransfer {
-    /// The account of the sender, 64 hexadecimal digits.
+    /// The sender's account, in full.
     #[schemars(with = "String", extend("examples" = [examples::ID]))]
     from: AccountId,
-    /// The account of the recipient.
+    /// The recipient's account, in full.
     #[schemars(with = "String", extend("examples" = [examples::OTHER_ID]))]
     to: AccountId,
     /// In hundredths of a coin.
     #[schemars(extend("examples" = [250]))]
     amount: u64,
-    /// What the miner gets, in hundredths of a coin.
+    /// The miner's fee, in hundredths of a coin.
     #[schemars(extend("examples" = [1]))]
     fee: u64,
-    /// `next_nonce` of the sender.
+    /// The sender's `next_nonce`, from `chain_account`.
     #[schemars(extend("examples" = [0]))]
     nonce: u64,
-    /// The Ed25519 signature of the bytes that `docs/internals/protocol.md` describes, 128 hexadecimal digits.
+    /// The Ed25519 signature, in hexadecimal, of `rumormill/transfer/1`, the chain's number (u32), `from`, `to`, `amount`, `fee` and `nonce` (u64 each).
+    /// Numbers are little-endian.
     #[schemars(with = "String", extend("examples" = [examples::signature()]))]
     signature: Signature,
-    /// Refuses the transaction unless it has the sender's `next_nonce`, so that it replaces no other one. Otherwise a higher fee does.
+    /// Refuse any other nonce, so the transaction can't replace a pending one.
     #[serde(default)]
     only_next_nonce: bool,
 }

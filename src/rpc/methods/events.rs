@@ -1,6 +1,6 @@
 //! `events_subscribe`: the events of the nodes, as in recordings and on the dashboard.
 
-use super::{Access, Methods, RegisteredMethod, Registry, RpcError, find_node, named_error, parse};
+use super::{Access, Methods, RegisteredMethod, Registry, RpcError, find_node, parameters};
 use crate::live_run::EventLine;
 use crate::rpc::Context;
 use crate::rpc::limits::SUBSCRIBER_TIMEOUT;
@@ -19,8 +19,8 @@ use tokio::sync::broadcast::error::RecvError;
 pub(crate) const SUBSCRIBE: &str = "events_subscribe";
 pub(crate) const UNSUBSCRIBE: &str = "events_unsubscribe";
 const DESCRIPTION: &str = "\
-Sends events over a WebSocket, as notifications with the method `events`. Each one is a line of a recording (`docs/reference/recording.md`): \
-first the header and what describes the current state, then new events. The result is the number of the subscription. A subscriber that is too slow gets an error instead.";
+Streams events over a WebSocket, and returns the subscription's number. They arrive as `events` notifications, each with one line of a \
+recording: first the header and the current state, then new events. A subscriber that can't keep up gets an error.";
 
 /// The error of a subscription that ends.
 const TOO_SLOW: &str = "events arrive faster than this connection reads them: subscribe to fewer events";
@@ -28,13 +28,13 @@ const TOO_SLOW: &str = "events arrive faster than this connection reads them: su
 #[derive(Default, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct Filter {
-    /// Names of events, such as `block-mined`. The default is all.
+    /// Event names, such as `block-mined`. Defaults to all.
     events: Option<BTreeSet<String>>,
-    /// Names or ids of nodes. The default is all.
+    /// Defaults to all nodes.
     nodes: Option<Vec<String>>,
-    /// Whether to begin with the current state, which is the default.
+    /// Set to false to skip the current state.
     state: Option<bool>,
-    /// Whether the control `history` follows the current state, for `rumormill watch`. Only single nodes have one.
+    /// Also send the `history` line that `rumormill watch` uses. Not for clusters.
     #[schemars(extend("x-after-node" = true))]
     history: Option<bool>,
 }
@@ -56,8 +56,8 @@ pub(super) fn add(methods: &mut Registry) {
 impl Methods {
     /// What a subscriber with these parameters wants.
     pub fn selection(&self, params: Option<&str>) -> Result<Selection, RpcError> {
-        let (node, filter) = parse(SUBSCRIBE, params, &self.entry(SUBSCRIBE)?.names)?;
-        let mut filter = named_error(&filter, |filter| Filter::deserialize(filter))?;
+        let (node, filter) = parameters::parse(SUBSCRIBE, params, &self.entry(SUBSCRIBE)?.names)?;
+        let mut filter = parameters::convert(&self.subscribe, &filter, |filter| Filter::deserialize(filter))?;
         filter.nodes = filter.nodes.or(node.map(|node| vec![node]));
         Selection::new(&self.server, filter)
     }

@@ -1,42 +1,41 @@
 //! `lab_`: faults in a cluster, as from the keyboard of the dashboard.
 
 use super::Access::{Read, Write};
+use super::documentation::{CLUSTER, IN_MEMORY};
 use super::{Call, NoParameters, Registry, RpcError, find_node};
 use rumormill_node::proto::Command;
-use rumormill_scenario::CommandRequest;
 use rumormill_scenario::preset::Fault;
-use rumormill_scenario::state::model::{FaultLine, UserCommand};
+use rumormill_scenario::state::model::{FaultLine, Snapshot, UserCommand};
 use rumormill_scenario::values::{LinkChange, parse_share};
+use rumormill_scenario::{CommandRequest, read_fault};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
+const FAULT: &str = "\
+Injects any fault that a preset's timeline supports. It also changes the network: `add=n3 to=n1` adds a node, `remove=n0` removes one, \
+`link=n0 to=n2` connects two nodes, and `unlink=n0 to=n2` disconnects them.";
+const REORG: &str = "Replaces a node's last blocks with a longer branch of empty ones. Returns once the branch is stored.";
+
 pub(super) fn add(methods: &mut Registry) {
-    methods.add("lab_faults", Read, "Lists the active faults of a cluster.", faults);
-    methods.add("lab_link", Write, "Changes the links of a node in both directions.", link);
-    methods.add("lab_partition", Write, "Cuts all links between some nodes and the others.", partition);
-    methods.add("lab_kill", Write, "Ends a node like `kill -9`.", kill);
-    methods.add("lab_restart", Write, "Starts a node that is down, or restarts a running one.", restart);
-    methods.add("lab_fault", Write, "Injects any fault that the timeline of a preset can have. That includes adding and removing nodes and links, changing hash power, and double spends.", fault);
-    methods.add("lab_undo", Write, "Undoes a fault, or the last one.", undo);
-    methods.add_direct(
-        "lab_reorg",
-        Write,
-        "Replaces the last blocks of a node's chain by a longer branch of empty blocks. Returns once that is stored.",
-        reorg,
-    );
-    methods.add(
-        "lab_snapshot",
-        Write,
-        "Saves the chains of all nodes in memory, as a snapshot with a number. Not with `--processes` or `--data-dir`.",
-        snapshot,
-    );
-    methods.add(
-        "lab_revert",
-        Write,
-        "Restarts all nodes with the chains of a snapshot. Not with `--processes` or `--data-dir`.",
-        revert,
-    );
+    methods.add("lab_faults", Read, "Lists a cluster's active faults.", faults);
+    methods.add("lab_link", Write, "Slows down or cuts a node's links, in both directions.", link);
+    methods.mark_last(CLUSTER);
+    methods.add("lab_partition", Write, "Cuts all links between some nodes and the rest.", partition);
+    methods.mark_last(CLUSTER);
+    methods.add("lab_kill", Write, "Kills a node, as `kill -9` would.", kill);
+    methods.mark_last(CLUSTER);
+    methods.add("lab_restart", Write, "Starts a node that's down, or restarts a running one.", restart);
+    methods.mark_last(CLUSTER);
+    methods.add("lab_fault", Write, FAULT, fault);
+    methods.mark_last(CLUSTER);
+    methods.add("lab_undo", Write, "Undoes a fault.", undo);
+    methods.mark_last(CLUSTER);
+    methods.add_direct("lab_reorg", Write, REORG, reorg);
+    methods.add("lab_snapshot", Write, "Saves every node's chain in memory, as a numbered snapshot.", snapshot);
+    methods.mark_last(IN_MEMORY);
+    methods.add("lab_revert", Write, "Restarts every node with its chain from a snapshot.", revert);
+    methods.mark_last(IN_MEMORY);
 }
 
 impl<P> Call<P> {
@@ -75,7 +74,7 @@ struct FaultInfo {
     /// For `lab_undo`.
     number: u32,
     description: String,
-    /// Seconds until it ends; `null`: when it is undone.
+    /// Seconds until it ends, or `null` if it lasts until you undo it.
     seconds_left: Option<u64>,
 }
 
@@ -92,16 +91,16 @@ async fn faults(call: Call<NoParameters>) -> Result<Vec<FaultInfo>, RpcError> {
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct LinkParameters {
-    /// The name of a node.
+    /// The node at one end.
     #[schemars(extend("examples" = ["n0"]))]
     from: String,
-    /// The name of the node at the other end. The default is all links of `from`.
+    /// The node at the other end. By default, all of `from`'s links change.
     #[schemars(extend("examples" = ["n1"]))]
     to: Option<String>,
-    /// What changes: `{"latency_ms": 200}`, `{"loss_percent": 5}`, `{"bandwidth": 50000}` (bytes per second) or `{"cut": true}`.
+    /// One of `{"latency_ms": 200}`, `{"loss_percent": 5}`, `{"bandwidth": 50000}` (bytes per second) or `{"cut": true}`.
     #[schemars(extend("examples" = [{ "latency_ms": 200 }]))]
     change: Change,
-    /// How long. The default is until it is undone.
+    /// How long it lasts. By default, until you undo it.
     #[schemars(extend("examples" = [30]))]
     seconds: Option<u64>,
 }
@@ -144,10 +143,10 @@ async fn link(call: Call<LinkParameters>) -> Result<String, RpcError> {
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct Partition {
-    /// The names of the nodes on one side.
+    /// The nodes on one side.
     #[schemars(extend("examples" = [["n0", "n1"]]))]
     nodes: Vec<String>,
-    /// How long. The default is until it is undone.
+    /// How long it lasts. By default, until you undo it.
     #[schemars(extend("examples" = [30]))]
     seconds: Option<u64>,
 }
@@ -163,7 +162,7 @@ async fn partition(call: Call<Partition>) -> Result<String, RpcError> {
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct Kill {
-    /// After how many seconds it starts again. The default is never.
+    /// How long until it restarts. By default, it stays down.
     #[schemars(extend("examples" = [10]))]
     seconds: Option<u64>,
 }
@@ -180,21 +179,46 @@ async fn restart(call: Call<NoParameters>) -> Result<String, RpcError> {
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct AnyFault {
-    /// As in a preset: `disk_full = "n3", for = "20s"`.
-    #[schemars(extend("examples" = [r#"disk_full = "n1", for = "20s""#]))]
+    /// The whole fault in one string, as words (`kill=n1 for=20s`) or as in a preset (`kill = "n1", for = "20s"`).
+    #[schemars(extend("examples" = ["kill=n1 for=20s"]))]
     fault: String,
 }
 
 async fn fault(call: Call<AnyFault>) -> Result<String, RpcError> {
-    let nodes = call.server.run.snapshot().next_index();
-    let fault = rumormill_scenario::read_fault(&call.parameters.fault, nodes).map_err(RpcError::Parameters)?;
-    call.run(UserCommand::Inject(fault)).await
+    let snapshot = call.server.run.snapshot();
+    let text = &call.parameters.fault;
+    let nodes = snapshot.next_index();
+
+    // The text as it stands goes first, because a node's name may look like any other value.
+    let fault = read_fault(text, nodes).or_else(|_| read_fault(&with_numbered_nodes(&snapshot, text), nodes));
+    call.run(UserCommand::Inject(fault.map_err(RpcError::Parameters)?)).await
+}
+
+/// Replaces the names, ids and addresses of nodes in a fault with the `n3` that [`read_fault`] knows.
+fn with_numbered_nodes(snapshot: &Snapshot, fault: &str) -> String {
+    const SEPARATORS: [char; 7] = [' ', '=', ',', '"', '\'', '[', ']'];
+    /// No fault is this long, and each word means a search through all nodes.
+    const MAX_BYTES: usize = 4_096;
+    if fault.len() > MAX_BYTES {
+        return fault.to_owned();
+    }
+
+    let mut numbered = String::new();
+    for piece in fault.split_inclusive(SEPARATORS) {
+        let word = piece.trim_end_matches(SEPARATORS);
+        let can_be_node = !word.is_empty() && !piece.ends_with('=') && word.parse::<u16>().is_err();
+        match find_node(snapshot, word) {
+            Ok(node) if can_be_node => numbered.push_str(&piece.replacen(word, &format!("n{}", node.index), 1)),
+            _ => numbered.push_str(piece),
+        }
+    }
+    numbered
 }
 
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct Undo {
-    /// The number of the fault. The default is the last one.
+    /// Its number in `lab_faults`. Defaults to the latest.
     fault: Option<u32>,
 }
 
@@ -226,7 +250,7 @@ async fn snapshot(call: Call<NoParameters>) -> Result<String, RpcError> {
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct SnapshotNumber {
-    /// The number of the snapshot. The default is the last one.
+    /// Its number. Defaults to the latest.
     snapshot: Option<usize>,
 }
 

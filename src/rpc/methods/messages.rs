@@ -1,17 +1,17 @@
 //! `net_messages`: the captured messages of a node, as the dashboard explains them.
 
+use super::names::find_peer;
 use super::{Access, Call, Registry, RpcError};
 use rumormill_node::capture::{self, Content, Query, Remote};
 use rumormill_scenario::state::model::{Conversation, ConversationLine, Glossary, Node, Snapshot};
-use rumormill_scenario::values::format::short_id;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use std::time::Duration;
 
 const DESCRIPTION: &str = "\
-Lists the first and the latest messages on the connections of a node, and what they led to, the oldest first. It includes the last few \
-connections that have ended. A node in a cluster of more than 32 begins to capture a peer when it is first asked for it.";
+Lists the first and the latest messages on each connection, oldest first. The last few closed connections are included. In a cluster of \
+more than 32, a node only starts capturing a peer's messages when you first ask for them.";
 
 pub(super) fn add(methods: &mut Registry) {
     methods.add_in_process("net_messages", Access::Private, DESCRIPTION, messages);
@@ -20,10 +20,10 @@ pub(super) fn add(methods: &mut Registry) {
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct Selection {
-    /// The name, id or address of a peer. The default is all peers.
+    /// The peer's name, id or address. Defaults to all peers.
     #[schemars(extend("examples" = ["n1"]))]
     peer: Option<String>,
-    /// Only entries with a higher `number`, to poll for new ones.
+    /// Return only entries with a higher `number`, to poll for new ones.
     after: Option<u64>,
 }
 
@@ -89,7 +89,7 @@ struct CapturedField {
 async fn messages(call: Call<Selection>) -> Result<Vec<CapturedEntry>, RpcError> {
     let snapshot = call.server.run.snapshot();
     let node = call.find_node(&snapshot)?;
-    let remote = call.parameters.peer.as_deref().map(|peer| find_peer(&snapshot, node, peer)).transpose()?;
+    let remote = call.parameters.peer.as_deref().map(|peer| find_remote(&snapshot, node, peer)).transpose()?;
 
     let query = Query { remote, after: call.parameters.after.unwrap_or(0) };
     let entries = call.any_client()?.captured(query).await?.ok_or(RpcError::Unsupported("this node captures no messages"))?;
@@ -100,18 +100,12 @@ async fn messages(call: Call<Selection>) -> Result<Vec<CapturedEntry>, RpcError>
     Ok(conversation.with_gaps().map(|(line, missing)| explain(&glossary, line, missing)).collect())
 }
 
-/// A peer by anything that the dashboard or `net_peers` calls it.
-pub(super) fn find_peer(snapshot: &Snapshot, node: &Node, text: &str) -> Result<Remote, RpcError> {
-    let connected = node.peers.iter().map(|peer| (&peer.id, &peer.name, Some(&peer.address)));
-    let absent = node.absent_peers.iter().map(|peer| (peer.id.as_ref().unwrap_or(&peer.address), &peer.name, None));
-    let banned = node.bans.iter().map(|ban| (&ban.id, &ban.name, None));
-    let others = snapshot.nodes.iter().map(|node| (&node.id, &node.name, None));
-
-    let mut known = connected.chain(absent).chain(banned).chain(others);
-    let found = known.find(|(id, name, address)| *name == text || short_id(id) == text || address.is_some_and(|it| it == text));
-    Remote::parse(found.map_or(text, |(id, ..)| id)).ok_or_else(|| {
-        RpcError::Parameters(format!("no peer is called {text:?}: give its name, its id of 64 digits, or its address"))
-    })
+/// An address at which no peer is connected stands for itself, so that it also finds the connections that failed there.
+fn find_remote(snapshot: &Snapshot, node: &Node, text: &str) -> Result<Remote, RpcError> {
+    match text.parse() {
+        Ok(address) if !node.peers.iter().any(|peer| peer.address == text) => Ok(Remote::Address(address)),
+        _ => find_peer(snapshot, node, text),
+    }
 }
 
 fn explain(glossary: &Glossary<'_>, line: &ConversationLine, missing: Option<u64>) -> CapturedEntry {

@@ -4,24 +4,32 @@
 //! comments. `positions` says how to add a parameter to a released method.
 
 pub(super) mod chain;
+mod documentation;
 mod events;
 mod lab;
 mod messages;
+mod names;
 mod net;
 pub(super) mod node;
 mod nonces;
 pub(super) mod overview;
+mod parameters;
 pub(super) mod payments;
 mod positions;
 mod sending;
+mod short_ids;
 
+pub use documentation::documentation;
+pub(crate) use documentation::works_on;
 pub(crate) use events::SUBSCRIBE;
 pub(super) use events::{Feed, UNSUBSCRIBE};
+pub(crate) use parameters::parameter_names;
 
 use super::Context;
 use super::limits::SUBSCRIPTIONS;
 use super::server::access::Access;
-use positions::{AFTER_NODE, NODE, name_values};
+use names::find_node;
+use positions::{AFTER_NODE, NODE};
 use rumormill_node::net::{NodeClient, RequestError};
 use rumormill_node::shared_sort::SharedSort;
 use rumormill_node::small_map::SmallMap;
@@ -33,7 +41,6 @@ use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use serde_json::value::{RawValue, to_raw_value};
 use serde_json::{Map, Value, json};
-use std::fmt::Write;
 use std::pin::Pin;
 use std::sync::Arc;
 
@@ -58,7 +65,7 @@ pub enum RpcError {
     ReadOnly,
     #[error("{0}")]
     UnknownMethod(String),
-    #[error("this connection has {SUBSCRIPTIONS} subscriptions already, which is the limit")]
+    #[error("this connection already has {SUBSCRIPTIONS} subscriptions, which is the limit")]
     TooManySubscriptions,
     #[error("{0} is not the next nonce of the sender, or another transaction is taking it: sign again with `next_nonce`")]
     NotNextNonce(u64),
@@ -151,13 +158,6 @@ impl<P> Call<P> {
     }
 }
 
-fn find_node<'a>(snapshot: &'a Snapshot, name: &str) -> Result<&'a Node, RpcError> {
-    snapshot.nodes.iter().find(|node| node.stable_name() == name || node.id == name).ok_or_else(|| {
-        let names: Vec<_> = snapshot.nodes.iter().take(10).map(|node| node.stable_name()).collect();
-        RpcError::Parameters(format!("no node has the name {name:?}: there are {}", names.join(", ")))
-    })
-}
-
 /// Collects methods and their descriptions.
 struct Registry {
     entries: SmallMap<&'static str, RegisteredMethod>,
@@ -190,8 +190,9 @@ impl Registry {
         F: Future<Output = Result<R, RpcError>> + Send + 'static,
     {
         let names = self.describe::<P, R>(name, access, description);
-        let method = move |server, node, parameters| -> MethodFuture {
-            let parameters = named_error(&parameters, |parameters| P::deserialize(parameters));
+        let described = self.methods.last().cloned().unwrap_or_default();
+        let method = move |server, node, given| -> MethodFuture {
+            let parameters = parameters::convert(&described, &given, |given| P::deserialize(given));
             Box::pin(async move {
                 let result = method(Call { server, node, parameters: parameters? }).await?;
                 to_raw_value(&result).map_err(|error| RpcError::Rejected(error.to_string()))
@@ -208,7 +209,7 @@ impl Registry {
         F: Future<Output = Result<R, RpcError>> + Send + 'static,
     {
         self.add(name, access, description, method);
-        self.mark_last("x-sockets");
+        self.mark_last(documentation::SOCKETS);
     }
 
     /// The same for a method that calls [`Call::any_client`], which needs the nodes in this process.
@@ -219,7 +220,7 @@ impl Registry {
         F: Future<Output = Result<R, RpcError>> + Send + 'static,
     {
         self.add(name, access, description, method);
-        self.mark_last("x-in-process");
+        self.mark_last(documentation::IN_PROCESS);
     }
 
     fn mark_last(&mut self, extension: &str) {
@@ -253,7 +254,7 @@ impl Registry {
             parameters.push(json!({ "name": name, "description": text, "required": required, "schema": schema }));
         }
         if name != "rpc.discover" {
-            let text = "The name or id of the node, if the server has several. The default is the first one.";
+            let text = "Which node of a cluster, by its name, id or address. Defaults to the first.";
             let node = json!({ "name": NODE, "description": text, "required": false, "schema": { "type": "string" } });
             parameters.insert(node_position, node);
             names.insert(node_position, NODE.to_owned());
@@ -290,64 +291,32 @@ impl Registry {
     }
 }
 
-/// Splits the parameters into the name of the node and those of the method. An array has them in the order of `names`.
-fn parse(method: &str, params: Option<&str>, names: &[String]) -> Result<(Option<String>, Value), RpcError> {
-    let mut object = match params.map(serde_json::from_str).transpose().map_err(invalid)? {
-        None | Some(Value::Null) => Map::new(),
-        Some(Value::Object(object)) => object,
-        Some(Value::Array(values)) if values.len() <= names.len() => name_values(method, names, values),
-        Some(Value::Array(_)) => {
-            return Err(RpcError::Parameters(format!("too many parameters: there are {}", names.join(", "))));
-        }
-        Some(_) => return Err(RpcError::Parameters("invalid parameters: write them as an object or a list".to_owned())),
-    };
-    let node = object.remove(NODE).filter(|node| !node.is_null());
-    let node = node.map(String::deserialize).transpose().map_err(|error| RpcError::Parameters(format!("node: {error}")))?;
-    Ok((node, Value::Object(object)))
-}
-
-fn invalid(error: serde_json::Error) -> RpcError {
-    RpcError::Parameters(format!("invalid parameters: {error}"))
-}
-
-/// Converts parameters. The error names the wrong one: without it, there would be another error or none.
-fn named_error<P>(parameters: &Value, convert: fn(&Value) -> Result<P, serde_json::Error>) -> Result<P, RpcError> {
-    let names: Vec<String> = parameters.as_object().into_iter().flat_map(Map::keys).cloned().collect();
-    let error = match convert(parameters) {
-        Ok(parameters) => return Ok(parameters),
-        Err(error) => error.to_string(),
-    };
-    let is_cause = |name: &&String| {
-        let mut others = parameters.clone();
-        others.as_object_mut().map(|others| others.remove(*name));
-        convert(&others).map_or_else(|other| other.to_string() != error, |_| true)
-    };
-    let name = names.iter().find(is_cause).filter(|name| !error.contains(&format!("`{name}`")));
-    let name = name.map_or_else(|| "invalid parameters".to_owned(), |name| format!("the parameter `{name}` is invalid"));
-    Err(RpcError::Parameters(format!("{name}: {error}")))
-}
-
 /// The methods of a server.
 pub struct Methods {
     server: Arc<Context>,
     entries: SmallMap<&'static str, RegisteredMethod>,
+    /// The description of the method that subscribes to events.
+    subscribe: Value,
 }
 
 impl Methods {
     pub fn new(server: Arc<Context>) -> Self {
         let (mut entries, document) = methods();
+        let mut described = document["methods"].as_array().into_iter().flatten();
+        let subscribe = described.find(|method| method["name"] == SUBSCRIBE).cloned().unwrap_or_default();
         let discover = move |_, _, _| -> MethodFuture {
             let document = to_raw_value(&document).map_err(|error| RpcError::Rejected(error.to_string()));
             Box::pin(std::future::ready(document))
         };
         let discover = RegisteredMethod { access: Access::Read, names: Vec::new(), method: Some(Arc::new(discover)) };
         entries.insert("rpc.discover", discover);
-        Self { server, entries }
+        Self { server, entries, subscribe }
     }
 
     fn entry(&self, name: &str) -> Result<&RegisteredMethod, RpcError> {
         self.entries.get(name).ok_or_else(|| {
-            let similar = nearest(name, self.entries.keys().copied());
+            let names: Vec<&str> = self.entries.keys().copied().collect();
+            let similar = similar_method(name, &names);
             let hint = similar.map_or_else(|| "rpc.discover lists them".to_owned(), |name| format!("did you mean `{name}`?"));
             RpcError::UnknownMethod(format!("Method not found: {hint}"))
         })
@@ -362,7 +331,7 @@ impl Methods {
         if entry.access == Access::Write && self.server.is_readonly {
             return Err(RpcError::ReadOnly);
         }
-        let (node, parameters) = parse(name, params, &entry.names)?;
+        let (node, parameters) = parameters::parse(name, params, &entry.names)?;
         let method = entry.method.as_ref().ok_or(RpcError::Unsupported("this method needs a WebSocket"))?;
         method(Arc::clone(&self.server), node, parameters).await
     }
@@ -386,66 +355,17 @@ fn methods() -> (SmallMap<&'static str, RegisteredMethod>, Value) {
     payments::add(&mut registry);
     lab::add(&mut registry);
     events::add(&mut registry);
-    registry.describe::<NoParameters, Map<String, Value>>("rpc.discover", Access::Read, "Returns this OpenRPC document.");
+    registry.describe::<NoParameters, Map<String, Value>>(
+        "rpc.discover",
+        Access::Read,
+        "Describes all methods and types in an OpenRPC document.",
+    );
     let document = registry.document();
     (registry.entries, document)
 }
 
-/// The reference in `docs/reference/rpc.md`: all methods, and the types of their results.
-pub fn documentation(document: &Value) -> String {
-    let mut text = String::new();
-    for method in document["methods"].as_array().into_iter().flatten() {
-        let name = method["name"].as_str().unwrap_or_default();
-        let token = if method["x-token"] == true { " Needs the token." } else { "" };
-        let sockets = match (method["x-sockets"] == true, method["x-in-process"] == true) {
-            (true, _) => " Not in a simulation, and not with `--processes`.",
-            (_, true) => " Not with `--processes`.",
-            _ => "",
-        };
-        // Writing to a string cannot fail.
-        let _ = write!(text, "### `{name}`\n\n{}{token}{sockets}\n\n", method["description"].as_str().unwrap_or_default());
-        // All methods have `node`, so it is listed only where it is not the last one.
-        let parameters = match method["params"].as_array().map_or(&[][..], Vec::as_slice) {
-            [others @ .., last] if last["name"] == NODE => others,
-            all => all,
-        };
-        for parameter in parameters {
-            let optional = if parameter["required"] == true { "" } else { ", optional" };
-            let (name, about) = (parameter["name"].as_str().unwrap_or_default(), parameter["description"].as_str());
-            let kind = type_name(&parameter["schema"]).replace(" or null", "");
-            let _ = writeln!(text, "- `{name}` ({kind}{optional}): {}", about.unwrap_or_default());
-        }
-        let _ = write!(text, "- Result: {}\n\n", type_name(&method["result"]["schema"]));
-    }
-    text.push_str("## Types\n\n");
-    for (name, schema) in document["components"]["schemas"].as_object().into_iter().flatten() {
-        let about = schema["description"].as_str().unwrap_or_default();
-        let _ = write!(text, "### {name}\n\n{about}\n\n");
-        for (field, schema) in schema["properties"].as_object().into_iter().flatten() {
-            let about = schema["description"].as_str().map_or_else(String::new, |about| format!(": {about}"));
-            let _ = writeln!(text, "- `{field}` ({}){about}", type_name(schema));
-        }
-        text.push('\n');
-    }
-    text.trim_end().to_owned() + "\n"
-}
-
-/// The type of a schema in words.
-fn type_name(schema: &Value) -> String {
-    if let Some(reference) = schema["$ref"].as_str() {
-        let name = reference.rsplit('/').next().unwrap_or_default();
-        return format!("[{name}](#{})", name.to_lowercase());
-    }
-    let variants = schema["anyOf"].as_array().or(schema["oneOf"].as_array()).or(schema["allOf"].as_array());
-    if let Some(variants) = variants {
-        let mut names: Vec<_> = variants.iter().map(type_name).collect();
-        names.dedup();
-        return names.join(" or ");
-    }
-    let name = |name: &str| if name == "array" { format!("array of {}", type_name(&schema["items"])) } else { name.to_owned() };
-    match &schema["type"] {
-        Value::String(only) => name(only),
-        Value::Array(names) => names.iter().filter_map(Value::as_str).map(name).collect::<Vec<_>>().join(" or "),
-        _ => "any".to_owned(),
-    }
+/// The method that the user probably means: one that's spelled almost the same, or one that ends with the word.
+pub(crate) fn similar_method<'a>(guess: &str, names: &[&'a str]) -> Option<&'a str> {
+    let completed = names.iter().copied().find(|name| name.split_once('_').is_some_and(|(_, word)| word == guess));
+    completed.or_else(|| nearest(guess, names.iter().copied()))
 }

@@ -3,7 +3,6 @@
 use super::Access::{Read, Write};
 use super::overview::Counter;
 use super::{Call, NoParameters, Registry, RpcError};
-use crate::rpc::examples;
 use crate::rpc::limits::ENTRIES;
 use rumormill_node::chain::NodeId;
 use rumormill_node::proto::{BookEntry, Command, DialState, HostPeer, canonical};
@@ -22,14 +21,19 @@ use std::time::Duration;
 use tokio::net::lookup_host;
 
 pub(super) fn add(methods: &mut Registry) {
-    methods.add("net_peers", Read, "Lists the connections of a node.", peers);
+    methods.add("net_peers", Read, "Lists a node's connections.", peers);
     methods.add("net_bans", Read, "Lists banned peers and IP addresses.", bans);
-    methods.add_direct("net_addresses", Read, "Lists the address book, up to 1,000 entries, the newest first.", addresses);
-    methods.add_direct("net_connect", Write, "Dials an address, and dials it again when the connection is lost.", connect);
-    methods.add_direct("net_forget", Write, "Removes an address from the address book, so that it is not dialed again.", forget);
-    methods.add_direct("net_disconnect", Write, "Closes the connections with a peer. It may connect again.", disconnect);
+    methods.add_direct("net_addresses", Read, "Lists up to 1,000 entries of the address book, newest first.", addresses);
+    methods.add_direct("net_connect", Write, "Dials an address, and redials it whenever the connection drops.", connect);
+    methods.add_direct(
+        "net_forget",
+        Write,
+        "Removes an address from the address book, so the node stops dialing it. Open connections stay open.",
+        forget,
+    );
+    methods.add_direct("net_disconnect", Write, "Disconnects a peer, which is free to reconnect.", disconnect);
     methods.add_direct("net_ban", Write, "Bans a peer or an IP address.", ban);
-    methods.add_direct("net_unban", Write, "Ends the ban of a peer or an IP address.", unban);
+    methods.add_direct("net_unban", Write, "Lifts a ban.", unban);
 }
 
 /// A connection with a peer.
@@ -37,44 +41,44 @@ pub(super) fn add(methods: &mut Registry) {
 struct PeerInfo {
     /// 64 hexadecimal digits.
     id: String,
-    /// The name of a node of this server, or eight digits of the id without its leading zeros.
+    /// Its name if it's one of this server's nodes, or else eight digits of its id, without leading zeros.
     name: String,
     /// What the dashboard calls it: the name that the peer claims, or else its address.
     label: String,
     address: String,
     /// `inbound` or `outbound`.
     direction: &'static str,
-    /// Whether the handshake is completed.
+    /// Whether the handshake is complete.
     ready: bool,
     /// The program and its version.
     agent: String,
-    /// Height of its tip, as the peer has last told or shown it.
+    /// The height that it last reported or proved.
     height: u64,
     /// Round-trip time in milliseconds; `null` before the first pong, and while the peer is silent.
     rtt_ms: Option<f64>,
     /// From -100 to 100.
     reputation: f64,
-    /// The last change of the reputation in words.
+    /// The last change to its reputation, in words.
     last_change: Option<String>,
     bytes_in: u64,
     bytes_out: u64,
     messages_in: u64,
     messages_out: u64,
-    /// Messages that wait to be sent.
+    /// Messages waiting to be sent.
     outbox: u64,
-    /// Used percentage of the messages that the peer may send without a request.
+    /// How much of its allowance for unrequested messages it has used, in percent.
     rate_used: u8,
     /// Seconds since the connection was made.
     connected: u64,
     /// Bytes per second from the peer, in the last 5 seconds.
     rate_in: u64,
-    /// The same to the peer.
+    /// Bytes per second to the peer, in the last 5 seconds.
     rate_out: u64,
     /// Whether the peer is too old to report its tip, so that it may be above `height`.
     height_is_lower_bound: bool,
-    /// Seconds for which the peer has sent nothing, if a pong is overdue.
+    /// How many seconds it has been silent, if a pong is overdue.
     silent: Option<u64>,
-    /// Seconds by which the peer's clock is ahead, if the clocks differ by more than two minutes.
+    /// How many seconds its clock is ahead, if the clocks differ by more than two minutes.
     clock_offset: Option<i64>,
     /// Seconds since anything arrived from the peer, as of the node's last reading.
     last_heard: Option<f64>,
@@ -86,27 +90,27 @@ struct PeerInfo {
     requests_answered: Option<u64>,
     /// Requests that it has answered or missed.
     requests: Option<u64>,
-    /// The worst that is wrong with it: `silent`, `penalized`, `flooding`, `incompatible` or `behind`.
+    /// Its worst problem: `silent`, `penalized`, `flooding`, `incompatible` or `behind`.
     trouble: Option<&'static str>,
     /// The version of the protocol in use.
     protocol: u32,
-    /// A score in percent, by its pings and answers. The healthiest peers are asked first.
+    /// A score in percent, based on its pings and answers. The healthiest peers are asked first.
     health: Option<u8>,
     /// Its blocks, transactions and published messages that the node has dropped, by reason.
     dropped: Vec<Counter>,
-    /// The last request to the peer in words.
+    /// The last request to it, in words.
     last_request: Option<String>,
-    /// The last thing that it has sent in words.
+    /// The last thing that it sent, in words.
     last_received: Option<String>,
     /// Milliseconds that it took to confirm the last message with a receipt.
     receipt_ms: Option<f64>,
     /// The most bytes per second that the node sends to one peer.
     upload_limit: Option<u64>,
-    /// The last 16 changes of the reputation, the newest first.
+    /// The last 16 changes to its reputation, newest first.
     reputation_changes: Vec<ChangeInfo>,
 }
 
-/// A change of a reputation.
+/// A change to a peer's reputation.
 #[derive(Clone, Serialize, JsonSchema)]
 struct ChangeInfo {
     /// Seconds since the change.
@@ -149,7 +153,7 @@ impl From<&KindTraffic> for KindInfo {
 /// One term of a reputation.
 #[derive(Clone, Serialize, JsonSchema)]
 struct TermInfo {
-    /// The reason of a penalty or a reward, or else `decay`, `cap`, or `unknown` for changes that weren't observed.
+    /// The reason for a penalty or a reward, or else `decay`, `cap` or `unknown` (for changes that weren't observed).
     reason: String,
     /// How often the penalty or reward was given.
     count: Option<u64>,
@@ -247,7 +251,7 @@ async fn bans(call: Call<NoParameters>) -> Result<Vec<BanInfo>, RpcError> {
     Ok(call.find_node(&snapshot)?.bans.iter().map(info).collect())
 }
 
-/// An entry of the address book.
+/// An entry in the address book.
 #[derive(Clone, Serialize, JsonSchema)]
 struct AddressInfo {
     address: String,
@@ -258,13 +262,13 @@ struct AddressInfo {
     age: Option<u64>,
     /// Where it came from: `given`, `kept` from an earlier run, or `from` a peer, a network of peers or a DNS seed.
     source: String,
-    /// Whether a dial has succeeded, also in an earlier run.
+    /// Whether a dial has ever succeeded, even in an earlier run.
     has_answered: bool,
     /// Seconds since a connection with it last worked in this run, whichever side had dialed; 0 while it is open.
     last_success: Option<u64>,
     /// Failed dials and short connections in a row.
     failures: u32,
-    /// `idle`, `dialing`, or `connected` by a dial of this node.
+    /// `idle`, `dialing` or `connected`. Only this node's own dials count.
     state: &'static str,
     /// Seconds until an idle address may be dialed again. The node dials it then if it needs a peer.
     next_attempt: Option<u64>,
@@ -273,7 +277,7 @@ struct AddressInfo {
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct WhichAddresses {
-    /// Whether to list those too at which no node was ever seen, such as a given one that does not answer.
+    /// Include addresses where no node was ever seen.
     #[schemars(extend("x-after-node" = true))]
     #[schemars(extend("examples" = [true]))]
     all: Option<bool>,
@@ -305,7 +309,7 @@ async fn addresses(call: Call<WhichAddresses>) -> Result<Vec<AddressInfo>, RpcEr
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct Address {
-    /// Host and port, such as `127.0.0.1:8080`. With `ID@` before it, only the node with this id is accepted there.
+    /// Such as `127.0.0.1:8080`. Put `ID@` in front to accept only the node with that id.
     #[schemars(extend("examples" = ["127.0.0.1:8081"]))]
     address: String,
 }
@@ -333,7 +337,7 @@ async fn connect(call: Call<Address>) -> Result<bool, RpcError> {
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct KnownPeer {
-    /// An address of `net_addresses` with `all`, or a host name and port that the node was given. A connection with it stays open.
+    /// An address from `net_addresses`, or a host name and port that you gave the node.
     #[schemars(extend("examples" = ["127.0.0.1:8081"]))]
     address: String,
 }
@@ -358,23 +362,23 @@ async fn forget(call: Call<KnownPeer>) -> Result<bool, RpcError> {
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct PeerId {
-    /// The id of a peer, 64 hexadecimal digits.
-    #[schemars(with = "String", extend("examples" = [examples::ID]))]
-    peer: NodeId,
+    /// The peer's name, id or address.
+    #[schemars(extend("examples" = ["n1"]))]
+    peer: String,
 }
 
 async fn disconnect(call: Call<PeerId>) -> Result<bool, RpcError> {
-    call.execute(Command::Disconnect(call.parameters.peer)).await?;
+    call.execute(Command::Disconnect(call.peer(&call.parameters.peer)?)).await?;
     Ok(true)
 }
 
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct NewBan {
-    /// The id of a peer, or an IP address.
+    /// The peer's name, id or address, or an IP address without a port.
     #[schemars(extend("examples" = ["192.0.2.7"]))]
-    peer: PeerOrIp,
-    /// How long. The default is that of an automatic ban.
+    peer: String,
+    /// Defaults to the length of an automatic ban.
     #[schemars(extend("examples" = [600]))]
     seconds: Option<u64>,
 }
@@ -382,55 +386,26 @@ struct NewBan {
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct EndedBan {
-    /// The id of a peer, or an IP address.
+    /// The peer's name, id or address, or an IP address without a port.
     #[schemars(extend("examples" = ["192.0.2.7"]))]
-    peer: PeerOrIp,
-}
-
-enum PeerOrIp {
-    Peer(NodeId),
-    Ip(IpAddr),
-}
-
-impl<'de> Deserialize<'de> for PeerOrIp {
-    fn deserialize<D: serde::Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        let text = String::deserialize(deserializer)?;
-        let peer = text.parse().map(Self::Peer).or_else(|_| text.parse().map(Self::Ip));
-        peer.map_err(|_| {
-            serde::de::Error::custom(format!("{text:?} is neither a node id (64 hexadecimal digits) nor an IP address"))
-        })
-    }
-}
-
-impl JsonSchema for PeerOrIp {
-    fn inline_schema() -> bool {
-        true
-    }
-
-    fn schema_name() -> std::borrow::Cow<'static, str> {
-        "PeerOrIp".into()
-    }
-
-    fn json_schema(generator: &mut schemars::SchemaGenerator) -> schemars::Schema {
-        String::json_schema(generator)
-    }
+    peer: String,
 }
 
 async fn ban(call: Call<NewBan>) -> Result<bool, RpcError> {
     let time = call.parameters.seconds.map(Duration::from_secs);
-    call.execute(match call.parameters.peer {
-        PeerOrIp::Peer(peer) => Command::Ban { peer, time },
-        PeerOrIp::Ip(address) => Command::BanAddress { address, time },
-    })
-    .await?;
+    let command = match call.parameters.peer.parse::<IpAddr>() {
+        Ok(address) => Command::BanAddress { address, time },
+        Err(_) => Command::Ban { peer: call.peer(&call.parameters.peer)?, time },
+    };
+    call.execute(command).await?;
     Ok(true)
 }
 
 async fn unban(call: Call<EndedBan>) -> Result<bool, RpcError> {
-    call.execute(match call.parameters.peer {
-        PeerOrIp::Peer(peer) => Command::Unban(peer),
-        PeerOrIp::Ip(address) => Command::UnbanAddress(address),
-    })
-    .await?;
+    let command = match call.parameters.peer.parse::<IpAddr>() {
+        Ok(address) => Command::UnbanAddress(address),
+        Err(_) => Command::Unban(call.banned_peer(&call.parameters.peer)?),
+    };
+    call.execute(command).await?;
     Ok(true)
 }

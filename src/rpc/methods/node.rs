@@ -4,7 +4,6 @@ use super::Access::{Read, Write};
 use super::{Call, NoParameters, Registry, RpcError};
 use crate::rpc::examples;
 use crate::rpc::limits::{MINED_BLOCKS, MINING_TIMEOUT};
-use rumormill_node::chain::AccountId;
 use rumormill_node::net::{MiningError, NodeClient, node_time};
 use rumormill_node::proto::{Command, Mining, State};
 use rumormill_scenario::limits::{DEFAULT_FEE, MAX_TRIES};
@@ -15,35 +14,34 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 pub(super) fn add(methods: &mut Registry) {
-    methods.add("node_list", Read, "Lists the nodes of this server.", list);
-    methods.add("node_status", Read, "Describes a node in short: chain, peers, and what is wrong.", status);
-    methods.add_in_process("node_pay", Write, "Pays from the account of the node. Returns the id of the transaction.", pay);
+    methods.add("node_list", Read, "Lists this server's nodes.", list);
+    methods.add("node_status", Read, "Sums up a node's chain, peers and problems.", status);
+    methods.add_in_process("node_pay", Write, "Makes a payment from the node's own account, and returns its id.", pay);
     methods.add(
         "node_set_log_level",
         Write,
-        "Changes the level of the log file until the node stops. Clusters without a dashboard have none.",
+        "Changes the log file's level until the node stops. A cluster without a dashboard has no log file.",
         set_log_level,
     );
-    methods.add("sync_status", Read, "Describes the synchronization of the chain.", sync);
-    methods.add_direct("sync_pause", Write, "Stops the requests for headers and blocks until `sync_resume`.", pause_sync);
-    methods.add_direct("sync_resume", Write, "Continues the synchronization where it was paused.", resume_sync);
-    methods.add("mining_status", Read, "Describes the miner.", mining);
-    methods.add_direct("mining_start", Write, "Starts mining, or changes its speed.", start_mining);
+    methods.add("sync_status", Read, "Shows how far the node has synced.", sync);
+    methods.add_direct("sync_pause", Write, "Stops requesting headers and blocks until you call `sync_resume`.", pause_sync);
+    methods.add_direct("sync_resume", Write, "Resumes a paused sync.", resume_sync);
+    methods.add("mining_status", Read, "Shows whether the node is mining, and how fast.", mining);
+    methods.add_direct("mining_start", Write, "Starts mining, or changes the hash rate.", start_mining);
     methods.add_direct("mining_stop", Write, "Stops mining.", stop_mining);
     methods.add_direct(
         "mining_mine",
         Write,
-        "Mines blocks now, whether the node mines or not. Returns their ids once they are stored. Calls that overlap get \
-         different blocks. With block times above 5 s, refuses more than a few at once, because they would raise the difficulty. \
-         Needs a chain with proof of work.",
+        "Mines blocks now, even if the node isn't a miner, and returns their ids once they're stored. The chain must use proof of work. \
+         With a block time above 5 s, it mines only a few at once, because more would raise the difficulty.",
         mine,
     );
 }
 
-/// A node of this server.
+/// One of this server's nodes.
 #[derive(Clone, Serialize, JsonSchema)]
 struct NodeSummary {
-    /// Its name, for the parameter `node`.
+    /// Its name, which you can pass as `node`.
     name: String,
     /// Its id, 64 hexadecimal digits.
     id: String,
@@ -53,11 +51,11 @@ struct NodeSummary {
     peers: usize,
     /// Where it listens for peers.
     address: String,
-    /// What matters most about it, in the word of the dashboard, such as `in sync`, `alone` or `bad links`.
+    /// Its condition as the dashboard words it, such as "in sync", "alone" or "bad links".
     condition: &'static str,
-    /// Whether it has yet to start because its cluster has begun without it.
+    /// Whether the cluster has started without it, and it has yet to join.
     joins_later: bool,
-    /// What makes it unusable whatever its height: why it couldn't start, a store that fails, or a clock that is behind the chain.
+    /// Why it's unusable: it couldn't start, its store is failing, or its clock is behind the chain.
     failure: Option<String>,
 }
 
@@ -82,7 +80,7 @@ fn ready_peers(node: &Node) -> usize {
     node.peers.iter().filter(|peer| peer.is_ready).count()
 }
 
-/// A node in short.
+/// A summary of a node.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 pub struct NodeStatus {
     pub name: String,
@@ -92,11 +90,11 @@ pub struct NodeStatus {
     pub agent: String,
     /// The address that it listens on.
     pub address: String,
-    /// Whether others can dial it: `reachable`, `behind-router`, `unknown`, `blocked` without a router in between, or `wrong-family` if it
-    /// listens on IPv4 and its peers use IPv6, or the other way round.
+    /// Whether others can dial it: `reachable`, `behind-router`, `unknown`, `blocked` or `wrong-family`. A blocked node has no
+    /// router to blame, and one in the wrong family listens on IPv4 while its peers use IPv6, or the reverse.
     #[serde(default)]
     pub reachability: Option<String>,
-    /// Where a peer has dialed it, or if that has failed, where a peer sees its connection come from.
+    /// The address at which a peer reached it, or else the one that a peer sees it connect from.
     #[serde(default)]
     pub external_address: Option<String>,
     /// Connected peers that it has reached by hole punching.
@@ -123,30 +121,30 @@ pub struct NodeStatus {
     pub sync: SyncStatus,
     /// Connected peers.
     pub peers: usize,
-    /// What they are called: the names that they claim, or else their addresses.
+    /// The names that they claim, or else their addresses.
     #[serde(default)]
     pub peer_labels: Vec<String>,
-    /// Limit of connected peers.
+    /// The maximum number of peers.
     pub max_peers: u32,
     /// Banned peers and IP addresses.
     pub bans: usize,
     /// Transactions in the mempool.
     pub mempool: u64,
-    /// Balance of the node's account, in hundredths of a coin.
+    /// The node's balance, in hundredths of a coin.
     pub balance: u64,
     /// The hash rate, if the node mines. On a chain without proof of work: the entries of its plot, or its weight.
     pub mining: Option<u64>,
-    /// What is wrong, the worst first.
+    /// What's wrong, worst first.
     pub problems: Vec<String>,
     /// Height of the last block that a custom protocol has made final, if there is one.
     #[serde(default)]
     pub final_height: Option<u64>,
-    /// What matters most about it, in the word of the dashboard, such as `in sync`, `alone` or `bad links`.
+    /// Its condition as the dashboard words it, such as "in sync", "alone" or "bad links".
     #[serde(default)]
     pub condition: Option<String>,
 }
 
-/// Synchronization of the chain.
+/// The progress of a sync.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 pub struct SyncStatus {
     /// `idle` (no peers), `searching`, `headers`, `state`, `blocks`, `validating`, `synced` or `paused`.
@@ -174,7 +172,7 @@ pub struct SyncStatus {
     /// Blocks that the node is known to lack.
     #[serde(default)]
     pub missing: Option<u64>,
-    /// Why the node cannot follow its peers: `clock` or `final-block`. `problems` says what helps.
+    /// Why the node can't follow its peers: `clock` or `final-block`.
     #[serde(default)]
     pub cause: Option<String>,
 }
@@ -248,20 +246,23 @@ fn node_status(snapshot: &Snapshot, node: &Node) -> NodeStatus {
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct NewPayment {
-    /// The account of the recipient, 64 hexadecimal digits.
-    #[schemars(with = "String", extend("examples" = [examples::ID]))]
-    to: AccountId,
+    /// The recipient's account, or a node of the same cluster.
+    #[schemars(extend("examples" = [examples::ID]))]
+    to: String,
     /// In hundredths of a coin.
     #[schemars(extend("examples" = [250]))]
     amount: u64,
-    /// What the miner gets. The default is a hundredth of a coin.
+    /// The miner's fee, in hundredths of a coin. Defaults to 1.
     fee: Option<u64>,
-    /// The nonce of a waiting payment of the node, which this one replaces. An amount of 0 then cancels it.
+    /// The nonce of a pending payment to replace. An amount of 0 cancels that payment.
     replaces: Option<u64>,
 }
 
 async fn pay(call: Call<NewPayment>) -> Result<String, RpcError> {
-    let (client, &NewPayment { to, amount, fee, replaces }) = (call.any_client()?, &call.parameters);
+    let client = call.any_client()?;
+    let NewPayment { amount, fee, replaces, .. } = call.parameters;
+    let to = call.recipient(&call.parameters.to).await?;
+
     if let Some(nonce) = replaces {
         return Ok(client.replace_transfer(to, amount, fee.unwrap_or(DEFAULT_FEE), nonce).await?.to_string());
     }
@@ -295,7 +296,7 @@ async fn sync(call: Call<NoParameters>) -> Result<SyncStatus, RpcError> {
 /// The miner.
 #[derive(Clone, Serialize, JsonSchema)]
 struct MiningStatus {
-    /// Hashes per second; `null`: the node does not mine.
+    /// The hash rate, or `null` if the node isn't mining.
     hashes_per_second: Option<u64>,
     /// Expected number of hashes for the next block.
     difficulty: Option<u64>,
@@ -325,7 +326,7 @@ async fn mining(call: Call<NoParameters>) -> Result<MiningStatus, RpcError> {
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct Speed {
-    /// Hashes per second. The default is 2000.
+    /// Defaults to 2000.
     #[schemars(extend("examples" = [5_000]))]
     hashes_per_second: Option<u64>,
 }
@@ -350,13 +351,14 @@ async fn stop_mining(call: Call<NoParameters>) -> Result<bool, RpcError> {
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct Blocks {
-    /// Number of blocks, up to 100. The default is 1.
+    /// Number of blocks, up to 100. Defaults to 1.
     #[schemars(extend("examples" = [3]))]
     blocks: Option<u32>,
-    /// Mine all of them at once, even if that raises the difficulty. The next blocks take longer then.
+    /// Mine them all, even if that slows down the blocks after them.
     raise_difficulty: Option<bool>,
 }
 
+/// Calls that overlap get different blocks.
 async fn mine(call: Call<Blocks>) -> Result<Vec<String>, RpcError> {
     let count = call.parameters.blocks.unwrap_or(1);
     if count > MINED_BLOCKS {

@@ -9,23 +9,23 @@ use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
 pub(super) fn add(methods: &mut Registry) {
-    methods.add("node_overview", Read, "Tells how long a node has run, which peers it misses, and what has happened.", overview);
+    methods.add("node_overview", Read, "Shows a node's uptime, its missing peers and its recent events.", overview);
 }
 
-/// A node's run, its missing peers and its events.
+/// A node's recent past.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 pub(crate) struct Overview {
-    /// Seconds since it started; `null` if it does not run.
+    /// Seconds since it started, or `null` if it isn't running.
     pub uptime: Option<u64>,
-    /// `noise`, `tls`, `plain` or `quic`; `null` in a cluster.
+    /// `noise`, `tls`, `plain` or `quic`. In a cluster, it's `null`.
     pub transport: Option<String>,
     /// What `--chain` names; `null` in a cluster.
     pub chain: Option<String>,
     /// What `--network` names.
     pub network: Option<String>,
-    /// Peers that it dials or that have left, the latest first.
+    /// Peers that it's dialing or that have left, latest first.
     pub missing_peers: Vec<MissingPeer>,
-    /// Newest first. Those of a single node include its earlier runs.
+    /// Newest first. For a single node, this includes earlier runs.
     pub events: Vec<PastEvent>,
     /// The addresses in its address book that have answered a dial.
     pub answered_addresses: Option<u32>,
@@ -33,7 +33,7 @@ pub(crate) struct Overview {
     pub discovery: Option<Vec<Counter>>,
 }
 
-/// How often something has happened.
+/// How often something happened.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 pub(crate) struct Counter {
     name: String,
@@ -46,7 +46,7 @@ impl From<&(String, u64)> for Counter {
     }
 }
 
-/// A peer that is not connected.
+/// A peer that isn't connected.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 pub(crate) struct MissingPeer {
     /// The name that it has claimed, or else its address.
@@ -61,19 +61,19 @@ pub(crate) struct MissingPeer {
     pub next_attempt: Option<u64>,
     /// Whether it was refused because it is on another chain.
     pub has_other_chain: bool,
-    /// Who ended its last connection: this `node`, the `peer`, or the `network`; `null` if it had none.
+    /// Who ended its last connection, if it had one: `node`, `peer` or `network`.
     #[schemars(with = "Option<String>")]
     pub ended_by: Option<EndedBy>,
     /// 64 hexadecimal digits; `null` if it has never answered.
     pub id: Option<String>,
 }
 
-/// A start, a crash, a lost peer, a ban or the like.
+/// An event such as a start, a crash or a ban.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 pub(crate) struct PastEvent {
     /// Unix time in milliseconds; for repeats, of the last one.
     pub time: u64,
-    /// `notice`, `warning` or `critical`; `null` if it belongs to the normal life of a network.
+    /// `notice`, `warning` or `critical`. For a routine event, it's `null`.
     pub severity: Option<String>,
     pub text: String,
 }

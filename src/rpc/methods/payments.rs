@@ -2,12 +2,11 @@
 
 use super::Access::Read;
 use super::chain::{AccountQuery, TransactionQuery, TransferInfo, find_in_blocks};
-use super::{Call, Registry, RpcError};
-use crate::rpc::limits::{ENTRIES, SHORT_ID_DIGITS};
+use super::{Call, Registry, RpcError, short_ids};
+use crate::rpc::limits::ENTRIES;
 use rumormill_node::chain::{AccountId, Payment, PaymentStatus, Transaction, TxId};
 use rumormill_node::proto::State;
 use rumormill_node::shared_sort::SharedSort;
-use rumormill_node::small_set::SmallSet;
 use rumormill_scenario::state::describe_payment;
 use rumormill_scenario::state::model::Snapshot;
 use schemars::JsonSchema;
@@ -18,13 +17,11 @@ use std::collections::BTreeMap;
 pub(super) fn add(methods: &mut Registry) {
     methods.add_in_process("chain_payment", Read, PAYMENT, payment);
     methods.add_in_process("chain_payments", Read, PAYMENTS, payments);
-    methods.add_in_process("chain_find", Read, "Finds the accounts and the waiting payments that have a short id.", find);
+    methods.add_in_process("chain_find", Read, "Finds the accounts and recent payments that match a short id.", find);
 }
 
-const PAYMENT: &str =
-    "Says what became of a payment, also if it was replaced or reversed. Returns null if the node does not know it.";
-const PAYMENTS: &str =
-    "Lists up to 1,000 payments from and to an account that are in no block: waiting, replaced and reversed ones.";
+const PAYMENT: &str = "Shows what became of a payment, even if it was replaced or reversed. Returns null for an unknown one.";
+const PAYMENTS: &str = "Lists up to 1,000 of an account's payments that aren't in a block: pending, replaced and reversed ones.";
 
 /// A payment, and what became of it.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
@@ -44,7 +41,7 @@ pub struct PaymentInfo {
     pub confirmations: u64,
     /// The id of the payment with the same nonce that took its place.
     pub rival: Option<String>,
-    /// The lowest fee that replaces it and all its known rivals; `null` if a block has used its nonce.
+    /// The lowest fee that replaces it and all known conflicting payments, or `null` if a block has used its nonce.
     pub replacement_fee: Option<u64>,
     /// Whether it was submitted to this node, which keeps it until it is deep in the chain.
     pub kept: bool,
@@ -90,7 +87,8 @@ pub(super) fn of_account(state: &State, account: &AccountId) -> BTreeMap<TxId, P
 }
 
 async fn payment(call: Call<TransactionQuery>) -> Result<Option<PaymentInfo>, RpcError> {
-    let (client, id) = (call.any_client()?, call.parameters.id);
+    let client = call.any_client()?;
+    let Some(id) = short_ids::payment(&client, &call.parameters.id).await? else { return Ok(None) };
     let find = move |state: &State| {
         let followed = state.payments().find(|(known, _)| *known == id).map(|(_, payment)| *payment);
         let pending = || state.mempool().get(&id).map(|transaction| unfollowed(transaction, PaymentStatus::Pending, 0));
@@ -107,7 +105,7 @@ async fn payment(call: Call<TransactionQuery>) -> Result<Option<PaymentInfo>, Rp
 }
 
 async fn payments(call: Call<AccountQuery>) -> Result<Vec<PaymentInfo>, RpcError> {
-    let account = call.parameters.account;
+    let account = call.account(&call.parameters.account).await?;
     let list = move |state: &State| {
         let with_fee = |(id, payment): (TxId, Payment)| (id, payment, state.replacement_fee(&payment.transaction.transfer));
         (of_account(state, &account).into_iter().map(with_fee).collect::<Vec<_>>(), state.ledger().tip().height)
@@ -124,39 +122,29 @@ async fn payments(call: Call<AccountQuery>) -> Result<Vec<PaymentInfo>, RpcError
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct ShortId {
-    /// The first 8 or more hexadecimal digits of an id, with or without its leading zeros.
+    /// At least the first eight digits.
     #[schemars(extend("examples" = ["5d41a7c3"]))]
     id: String,
 }
 
-/// The whole ids that begin with a short id.
+/// The full ids that match a short id.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 pub struct Matches {
-    /// Accounts on the chain, of the node, and of its peers.
+    /// Accounts on the chain, recipients of pending payments, and the accounts of the node and its peers.
     pub accounts: Vec<String>,
-    /// Payments in the mempool, those that the node keeps, and recently replaced ones.
+    /// Pending, kept and recently replaced payments. If nothing else matches, those in the last 1,000 blocks.
     pub payments: Vec<String>,
 }
 
 async fn find(call: Call<ShortId>) -> Result<Matches, RpcError> {
-    let digits = call.parameters.id.to_ascii_lowercase();
-    if digits.len() < SHORT_ID_DIGITS || !digits.bytes().all(|digit| digit.is_ascii_hexdigit()) {
-        return Err(RpcError::Parameters(format!("id is not a short id: it has at least {SHORT_ID_DIGITS} hexadecimal digits")));
+    let digits = &call.parameters.id;
+    short_ids::check(digits)?;
+
+    let client = call.any_client()?;
+    let accounts = short_ids::accounts(&client, &call.known_accounts()?, digits).await?;
+    let mut payments = short_ids::recent_payments(&client, digits).await?;
+    if accounts.is_empty() && payments.is_empty() {
+        payments = short_ids::mined_payments(&client, digits).await?;
     }
-    let collect = |state: &State| {
-        let nodes: Vec<_> = state.ready_peers().iter().chain([&state.id()]).map(|node| node.account()).collect();
-        let payments: Vec<_> = state.mempool().entries().map(|(id, _)| id).chain(state.payments().map(|(id, _)| id)).collect();
-        // A clone shares the accounts, so the node does not wait for the search.
-        (state.ledger().state().clone(), nodes, payments)
-    };
-    let (accounts, nodes, payments) = call.any_client()?.query(collect).await?;
-    let matching = |ids: &mut dyn Iterator<Item = String>| {
-        let ids = ids.filter(|id| id.starts_with(&digits) || id.trim_start_matches('0').starts_with(&digits));
-        ids.collect::<SmallSet<_>>().into_iter().take(ENTRIES).collect()
-    };
-    let accounts = accounts.iter().map(|(id, _)| id.to_string());
-    Ok(Matches {
-        accounts: matching(&mut accounts.chain(nodes.iter().map(AccountId::to_string))),
-        payments: matching(&mut payments.iter().map(TxId::to_string)),
-    })
+    Ok(Matches { accounts: short_ids::in_full(&accounts), payments: short_ids::in_full(&payments) })
 }

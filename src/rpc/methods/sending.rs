@@ -1,9 +1,8 @@
 //! The `net_` methods that send messages of custom protocols.
 
 use super::Access::Write;
-use super::messages::find_peer;
+use super::names::find_peer;
 use super::{Call, Registry, RpcError};
-use crate::rpc::examples;
 use crate::rpc::limits::{DELIVERY_TIMEOUT, ENTRIES};
 use futures_util::future::try_join_all;
 use rumormill_node::capture::Remote;
@@ -15,22 +14,22 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
-const DELIVER: &str = "Sends a message to some or all peers, and waits for their receipts. It is sent up to three times, and a peer \
-gets it at most once.";
+const DELIVER: &str = "Sends a message to some or all peers, and waits for their receipts. It tries up to three times, but no peer gets \
+the message twice.";
 
 pub(super) fn add(methods: &mut Registry) {
-    methods.add_direct("net_publish", Write, "Publishes a message to all nodes that run a protocol.", publish);
-    methods.add_direct("net_send", Write, "Sends a message of a protocol to a connected peer.", send);
+    methods.add_direct("net_publish", Write, "Publishes a message to every node that runs a protocol.", publish);
+    methods.add_direct("net_send", Write, "Sends a protocol's message to one connected peer.", send);
     methods.add_direct("net_deliver", Write, DELIVER, deliver);
 }
 
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct Publication {
-    /// The name of the protocol.
+    /// The protocol's name.
     #[schemars(extend("examples" = ["chat"]))]
     protocol: String,
-    /// The name of the message within the protocol.
+    /// The kind of message.
     #[schemars(extend("examples" = ["line"]))]
     kind: String,
     /// Text, or `0x` and hexadecimal digits.
@@ -41,13 +40,13 @@ struct Publication {
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct DirectMessage {
-    /// The id of a connected peer, 64 hexadecimal digits.
-    #[schemars(with = "String", extend("examples" = [examples::ID]))]
-    peer: NodeId,
-    /// The name of the protocol.
+    /// The peer's name, id or address.
+    #[schemars(extend("examples" = ["n1"]))]
+    peer: String,
+    /// The protocol's name.
     #[schemars(extend("examples" = ["chat"]))]
     protocol: String,
-    /// The name of the message within the protocol.
+    /// The kind of message.
     #[schemars(extend("examples" = ["line"]))]
     kind: String,
     /// Text, or `0x` and hexadecimal digits.
@@ -80,10 +79,11 @@ async fn publish(call: Call<Publication>) -> Result<bool, RpcError> {
 async fn send(call: Call<DirectMessage>) -> Result<bool, RpcError> {
     let client = call.client()?;
     let DirectMessage { peer, protocol, kind, data } = &call.parameters;
-    if !client.peers().await?.contains(peer) {
-        return Err(RpcError::Rejected(format!("{} is not connected", peer.short())));
+    let to = call.peer(peer)?;
+    if !client.peers().await?.contains(&to) {
+        return Err(RpcError::Rejected(format!("{} is not connected: net_peers lists who is", to.short())));
     }
-    call.execute(Command::Send { to: *peer, protocol: protocol.clone(), kind: kind.clone(), data: decode(data)? }).await?;
+    call.execute(Command::Send { to, protocol: protocol.clone(), kind: kind.clone(), data: decode(data)? }).await?;
     Ok(true)
 }
 
@@ -93,14 +93,14 @@ struct ConfirmedMessage {
     /// Text, or `0x` and hexadecimal digits.
     #[schemars(extend("examples" = ["hello"]))]
     data: String,
-    /// The names, ids or addresses of the peers. The default is all that are connected.
+    /// Defaults to all connected peers.
     #[schemars(extend("examples" = [["n1", "n2"]]))]
     peers: Option<Vec<String>>,
-    /// The protocol that gets the message. A peer that doesn't run it sends no receipt. Without a protocol, any node confirms it.
+    /// If you name one, only peers that run it send a receipt.
     protocol: Option<String>,
-    /// The name of the message within the protocol. The default is `message`.
+    /// The kind of message. Defaults to `message`.
     kind: Option<String>,
-    /// Seconds to wait for the receipts, from 0.1 to 50. The default is 9.
+    /// Seconds to wait, from 0.1 to 50. Defaults to 9.
     timeout: Option<f64>,
 }
 
@@ -132,11 +132,11 @@ struct Receipt {
     peer: String,
     /// What the dashboard calls it.
     name: String,
-    /// `confirmed` or `timeout`. After a timeout, the peer may still have received the message.
+    /// `confirmed` or `timeout`. After a timeout, the message may still have arrived.
     status: &'static str,
-    /// How often the message was sent; 0 if the peer wasn't connected at any of the tries.
+    /// How often the message was sent; 0 if the peer wasn't connected for any attempt.
     sent: u32,
-    /// Milliseconds from the first try to the receipt.
+    /// Milliseconds from the first attempt to the receipt.
     receipt_ms: Option<f64>,
 }
 

@@ -57,7 +57,7 @@ pub async fn answer(caller: &Caller, text: &[u8]) -> Option<String> {
     }
     let requests: Vec<&RawValue> = match serde_json::from_slice(text) {
         Ok(requests) => requests,
-        Err(_) => return Some(error("null", PARSE_ERROR, "Parse error")),
+        Err(reason) => return Some(parse_error(&reason)),
     };
     match requests.len() {
         0 => return Some(error("null", INVALID_REQUEST, "the batch is empty")),
@@ -126,6 +126,10 @@ fn error(id: &str, code: i32, message: &str) -> String {
     format!("{{\"jsonrpc\":\"2.0\",\"id\":{id},\"error\":{}}}", json!({ "code": code, "message": message }))
 }
 
+fn parse_error(reason: &serde_json::Error) -> String {
+    error("null", PARSE_ERROR, &format!("Parse error: the request isn't valid JSON: {reason}"))
+}
+
 fn too_long(id: &str) -> String {
     error(id, LONG_RESPONSE, &format!("the answer has more than {RESPONSE_BYTES} bytes: request less at a time"))
 }
@@ -142,8 +146,8 @@ fn invalid_request(text: &[u8]) -> String {
         #[serde(borrow, default)]
         id: Option<&'a RawValue>,
     }
-    if serde_json::from_slice::<IgnoredAny>(text).is_err() {
-        return error("null", PARSE_ERROR, "Parse error");
+    if let Err(reason) = serde_json::from_slice::<IgnoredAny>(text) {
+        return parse_error(&reason);
     }
     let id = serde_json::from_slice::<Identified>(text).ok().and_then(|request| request.id).filter(|id| is_id(id));
     let message = "Invalid request: it needs \"jsonrpc\": \"2.0\", a method, and an id that is a string or a number";

@@ -78,7 +78,7 @@ pub(crate) fn text(snapshot: &Snapshot) -> String {
         ("rumormill_outbox_messages", "Messages that wait to be sent to peers.", |node| {
             node.peers.iter().map(|peer| peer.outbox.messages).sum::<u64>() as f64
         }),
-        ("rumormill_lowest_reputation", "Lowest reputation of a connected peer, from -100 to 100.", |node| {
+        ("rumormill_lowest_reputation", "Lowest reputation of a connected peer, from -100 to 100; 100 without peers.", |node| {
             node.peers.iter().map(|peer| peer.reputation).fold(100.0, f64::min)
         }),
     ];
@@ -106,7 +106,7 @@ pub(crate) fn text(snapshot: &Snapshot) -> String {
         .nodes
         .iter()
         .flat_map(|node| node.failures.iter().map(|(part, _)| (vec![("node", node.stable_name()), ("part", &**part)], 1.0)));
-    text.add("rumormill_failures", "Parts of the node that fail at the moment.", failures);
+    text.add("rumormill_failures", "1 for each part of the node that is failing.", failures);
     add_discovery(&mut text, snapshot);
 
     let kinds = message_kinds(&snapshot.messages);
@@ -148,14 +148,24 @@ fn add_sync(text: &mut Text, snapshot: &Snapshot) {
     text.add("rumormill_sync_status", "Whether the node has the chain of its peers: 1 for its status.", statuses);
 
     let final_height = |node: &Node| node.final_height.unwrap_or(0) as f64;
-    text.add_nodes(snapshot, "rumormill_final_height", "Height of the last block that a protocol has made final.", final_height);
+    text.add_nodes(
+        snapshot,
+        "rumormill_final_height",
+        "Height of the last block that a protocol has made final; 0 if there is none.",
+        final_height,
+    );
 }
 
 /// How the nodes find their peers. All labels are there from the start, so that a rate sees the first failure too.
 fn add_discovery(text: &mut Text, snapshot: &Snapshot) {
     let counter =
         |node: &Node, name: &str| node.connectivity.iter().find(|(known, _)| known == name).map_or(0, |(_, count)| *count);
-    text.add_nodes(snapshot, "rumormill_dials_total", "Attempts to connect to a peer.", |node| node.dials.attempts as f64);
+    text.add_nodes(
+        snapshot,
+        "rumormill_dials_total",
+        "Attempts to connect to a peer, not counting feelers and queries.",
+        |node| node.dials.attempts as f64,
+    );
     let failures = snapshot.nodes.iter().flat_map(|node| {
         Dials::REASONS.map(|reason| {
             (vec![("node", node.stable_name()), ("reason", reason)], node.dials.failures.get(reason).copied().unwrap_or(0) as f64)

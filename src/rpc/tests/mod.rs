@@ -14,6 +14,7 @@ use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
 
 mod mining;
+mod mistakes;
 mod protocol;
 mod sending;
 
@@ -137,7 +138,7 @@ async fn examples_are_valid_parameters() {
 
         parameters["wrong"] = true.into();
         let error = client.call::<Value>(name, parameters).await.unwrap_err().to_string();
-        assert!(error.contains("unknown field `wrong`"), "{name}: {error}");
+        assert!(error.contains("unknown parameter `wrong`"), "{name}: {error}");
     }
     server.stop().await;
 }

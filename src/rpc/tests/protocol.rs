@@ -37,7 +37,7 @@ async fn errors_name_the_parameter() {
         ("node_pay", json!({ "to": 7, "amount": 5, "fee": 1 }), "`to`"),
         ("node_pay", json!({ "to": "ab".repeat(32) }), "`amount`"),
         ("lab_link", json!({ "from": "alice", "change": { "latency_ms": "x" } }), "`change`"),
-        ("chain_tip", json!({ "node": 5 }), "node: "),
+        ("chain_tip", json!({ "node": 5 }), "`node`"),
         ("chain_tipp", json!({}), "`chain_tip`"),
     ] {
         let (_, answer) = server.http("POST", "/", &[("Authorization", &token)], &request(method, &parameters)).await;
@@ -209,7 +209,9 @@ async fn every_method_takes_its_parameters_as_the_document_describes_them() {
             let mut values = samples.clone();
             wrong.into_iter().for_each(|position| values[position] = json!([[]]));
             let by_name = error_of(name, names.iter().copied().zip(values.clone()).collect()).await;
-            let is_misread = ["invalid type", "missing field", "unknown field"].iter().any(|words| by_name.contains(words));
+            let is_misread = ["but found", "invalid type", "hundredths", "` is missing", "unknown parameter"]
+                .iter()
+                .any(|words| by_name.contains(words));
             assert!(wrong.is_some() || !is_misread, "{name}: {by_name}");
             if method["paramStructure"] == "either" {
                 assert_eq!(error_of(name, values.into()).await, by_name, "{name}, {wrong:?}");

@@ -3,7 +3,7 @@
 use super::*;
 
 /// A node that has connected to the server's.
-async fn peer_of(server: &Server) -> Node {
+pub(super) async fn peer_of(server: &Server) -> Node {
     let spec = ChainSpec { initial_difficulty: 10, ..ChainSpec::lab() };
     // It must not be given up while it is frozen.
     let builder = Node::builder(spec).config(patient()).bootstrap(server.node.address());

@@ -1,0 +1,209 @@
+//! Finds nodes, peers and accounts by anything that the program prints for them: a name, an address, or a whole or short id.
+
+use super::parameters::abbreviated;
+use super::short_ids::{self, is_short_id, the_only};
+use super::{Call, RpcError};
+use rumormill_node::capture::Remote;
+use rumormill_node::chain::{AccountId, NodeId};
+use rumormill_scenario::PeerAddress;
+use rumormill_scenario::state::model::{Node, Snapshot};
+use std::net::SocketAddr;
+
+/// The fewest digits of an id that name a node, as in `bob#1a2b`.
+const MIN_DIGITS: usize = 4;
+/// The names that an error suggests.
+const LISTED: usize = 10;
+
+/// A node or a peer. The id of one that has never answered is its address.
+#[derive(Clone, Copy)]
+struct Known<'a> {
+    id: &'a str,
+    name: &'a str,
+    address: &'a str,
+}
+
+impl<'a> Known<'a> {
+    fn of(node: &'a Node) -> Self {
+        Self { id: &node.id, name: &node.name, address: &node.address }
+    }
+
+    fn is_called(self, text: &str) -> bool {
+        if text.is_empty() {
+            return false;
+        }
+        if self.name == text || self.is_at(text) {
+            return true;
+        }
+        match text.split_once('#') {
+            // The suffix tells it from a namesake.
+            Some((name, suffix)) => self.name == name && (self.is_at(suffix) || self.has_id(suffix)),
+            // Digits that can be a port are one.
+            None => text.parse::<u16>().is_err() && self.has_id(text),
+        }
+    }
+
+    /// Short ids are printed with and without their leading zeros.
+    fn has_id(self, start: &str) -> bool {
+        let is_id = start.len() >= MIN_DIGITS && start.bytes().all(|digit| digit.is_ascii_hexdigit());
+        is_id && (self.id.starts_with(start) || self.id.trim_start_matches('0').starts_with(start))
+    }
+
+    fn is_at(self, text: &str) -> bool {
+        let Ok(own) = self.address.parse::<SocketAddr>() else { return self.address == text };
+        let Ok(wanted) = text.parse::<PeerAddress>() else { return false };
+        if wanted.id.is_some_and(|id| id.to_string() != self.id) {
+            return false;
+        }
+
+        let is_local = own.ip().is_loopback() || own.ip().is_unspecified();
+        let wants_local = matches!(&*wanted.host, "127.0.0.1" | "localhost");
+        wanted.socket_address() == Some(own) || is_local && wants_local && wanted.port == own.port()
+    }
+}
+
+/// The id of the one that a text names, if there is any.
+fn select<'a>(known: &[Known<'a>], text: &str) -> Result<Option<&'a str>, RpcError> {
+    let mut ids = Vec::new();
+    for one in known {
+        if one.is_called(text) && !ids.contains(&one.id) {
+            ids.push(one.id);
+        }
+    }
+    match ids[..] {
+        [] => Ok(None),
+        [id] => Ok(Some(id)),
+        _ => Err(short_ids::ambiguous(text, &ids.join(", "))),
+    }
+}
+
+/// One of this server's nodes.
+pub(super) fn find_node<'a>(snapshot: &'a Snapshot, text: &str) -> Result<&'a Node, RpcError> {
+    if let Some(node) = snapshot.nodes.iter().find(|node| node.stable_name() == text || node.id == text) {
+        return Ok(node);
+    }
+
+    let nodes: Vec<_> = snapshot.nodes.iter().map(Known::of).collect();
+    let id = select(&nodes, text)?;
+    let found = snapshot.nodes.iter().find(|node| Some(&*node.id) == id);
+    found.ok_or_else(|| {
+        let names: Vec<_> = snapshot.nodes.iter().take(LISTED).map(|node| node.stable_name()).collect();
+        RpcError::Parameters(format!("no node is called {:?}: this server has {}", abbreviated(text), names.join(", ")))
+    })
+}
+
+fn banned(node: &Node) -> Vec<Known<'_>> {
+    node.bans.iter().map(|ban| Known { id: &ban.id, name: &ban.name, address: "" }).collect()
+}
+
+/// Everyone that a node knows. The connected peers come first, because others may have had their addresses before them.
+fn acquaintances<'a>(snapshot: &'a Snapshot, node: &'a Node) -> [Vec<Known<'a>>; 5] {
+    let mut connected = Vec::new();
+    for peer in &node.peers {
+        connected.push(Known { id: &peer.id, name: &peer.name, address: &peer.address });
+    }
+    let mut absent = Vec::new();
+    for peer in &node.absent_peers {
+        absent.push(Known { id: peer.id.as_ref().unwrap_or(&peer.address), name: &peer.name, address: &peer.address });
+    }
+    let members = snapshot.nodes.iter().map(Known::of).collect();
+    let others = snapshot.others.iter().map(|(name, id)| Known { id, name, address: "" }).collect();
+    [connected, members, absent, banned(node), others]
+}
+
+/// A peer of a node, which need not be connected.
+pub(super) fn find_peer(snapshot: &Snapshot, node: &Node, text: &str) -> Result<Remote, RpcError> {
+    // No peer can pass for another one by taking its id as a name.
+    if let Ok(id) = text.parse() {
+        return Ok(Remote::Node(id));
+    }
+
+    let mut found = None;
+    for group in acquaintances(snapshot, node) {
+        if found.is_none() {
+            found = select(&group, text)?;
+        }
+    }
+    Remote::parse(found.unwrap_or(text)).ok_or_else(|| {
+        RpcError::Parameters(format!(
+            "no peer is called {:?}: give a name, an id or an address that net_peers lists",
+            abbreviated(text)
+        ))
+    })
+}
+
+impl<P> Call<P> {
+    /// The id of a peer, which need not be connected.
+    pub(super) fn peer(&self, text: &str) -> Result<NodeId, RpcError> {
+        let snapshot = self.server.run.snapshot();
+        match find_peer(&snapshot, self.find_node(&snapshot)?, text)? {
+            Remote::Node(id) => Ok(id),
+            Remote::Address(address) => Err(RpcError::Rejected(format!("{address} is not connected: net_peers lists who is"))),
+        }
+    }
+
+    /// The same, but a banned peer goes before any that has taken its place.
+    pub(super) fn banned_peer(&self, text: &str) -> Result<NodeId, RpcError> {
+        let node = self.node()?;
+        self.peer(select(&banned(&node), text)?.unwrap_or(text))
+    }
+
+    /// The accounts of everyone that the node knows.
+    pub(super) fn known_accounts(&self) -> Result<Vec<AccountId>, RpcError> {
+        let snapshot = self.server.run.snapshot();
+        let groups = acquaintances(&snapshot, self.find_node(&snapshot)?);
+        Ok(groups.concat().iter().filter_map(|known| known.id.parse().ok()).collect())
+    }
+
+    /// An account by its id, or by the node that owns it.
+    pub(super) async fn account(&self, text: &str) -> Result<AccountId, RpcError> {
+        if let Ok(account) = text.parse() {
+            return Ok(account);
+        }
+        if !is_short_id(text) {
+            return Ok(self.peer(text)?.account());
+        }
+
+        let found = short_ids::accounts(&self.any_client()?, &self.known_accounts()?, text).await?;
+        let account = the_only(text, &found)?.map(AccountId);
+        account
+            .ok_or_else(|| RpcError::Parameters(format!("the node knows no account that begins with {text}: give all 64 digits")))
+    }
+
+    /// The same for an account that gets coins. A peer's name won't do for that, because it's only a claim.
+    pub(super) async fn recipient(&self, text: &str) -> Result<AccountId, RpcError> {
+        if is_short_id(text) {
+            return self.account(text).await;
+        }
+        if let Ok(node) = find_node(&self.server.run.snapshot(), text) {
+            return node.id.parse().map_err(|_| RpcError::NodeDown(node.stable_name().to_owned()));
+        }
+
+        let account = self.peer(text)?.account();
+        Err(RpcError::Parameters(format!("any peer can claim to be {text}, so check its account and pay that: {account}")))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn peer_is_found_by_whatever_is_printed_for_it() {
+        let id = format!("{:0<64}", "0081234567abc");
+        let bob = [Known { id: &id, name: "bob", address: "127.0.0.1:8081" }];
+        for text in ["bob", "bob#0081", "bob#8081", "00812345", "81234567", "8081", ":8081", "localhost:8081", "127.0.0.1:8081"] {
+            assert_eq!(select(&bob, text).unwrap(), Some(&*id), "{text}");
+        }
+        for text in ["", "bo", "bob#8082", "008", "8123", "10.0.0.1:8081"] {
+            assert_eq!(select(&bob, text).unwrap(), None, "{text}");
+        }
+    }
+
+    #[test]
+    fn name_that_imitates_a_short_id_is_ambiguous() {
+        let honest = Known { id: "5d41a7c3ff", name: "bob", address: "" };
+        let impostor = Known { id: "e80b92f6ff", name: "5d41a7c3", address: "" };
+        let error = select(&[impostor, honest], "5d41a7c3").unwrap_err().to_string();
+        assert!(error.contains(honest.id) && error.contains(impostor.id), "{error}");
+    }
+}

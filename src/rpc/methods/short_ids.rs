@@ -1,0 +1,174 @@
+//! Completes the short ids of blocks, accounts and payments, as the dashboard and the logs print them.
+
+use super::RpcError;
+use super::chain::Blocks;
+use super::parameters::abbreviated;
+use crate::rpc::limits::{ENTRIES, SHORT_ID_DIGITS};
+use rumormill_node::chain::{AccountId, BlockId, Hash256, TxId};
+use rumormill_node::net::NodeClient;
+use rumormill_node::proto::State;
+use rumormill_node::shared_sort::SharedSort;
+
+type Id = [u8; 32];
+
+const ID_DIGITS: usize = 2 * size_of::<Id>();
+/// The ids that an error suggests.
+const LISTED: usize = 10;
+
+/// Whether a text can be an id or the start of one.
+pub(super) fn is_short_id(text: &str) -> bool {
+    (SHORT_ID_DIGITS..=ID_DIGITS).contains(&text.len()) && text.bytes().all(|digit| digit.is_ascii_hexdigit())
+}
+
+/// Collects the ids that begin with some digits, with or without their leading zeros.
+struct Search {
+    digits: Vec<u32>,
+    found: Vec<Id>,
+}
+
+impl Search {
+    fn new(text: &str) -> Self {
+        Self { digits: text.chars().filter_map(|digit| digit.to_digit(16)).collect(), found: Vec::new() }
+    }
+
+    fn offer(&mut self, id: Id) {
+        let zeros = (0..ID_DIGITS).take_while(|position| digit(&id, *position) == 0).count();
+        let is_match = self.is_at(&id, 0) || self.is_at(&id, zeros);
+        if is_match && self.found.len() < ENTRIES && !self.found.contains(&id) {
+            self.found.push(id);
+        }
+    }
+
+    fn is_at(&self, id: &Id, start: usize) -> bool {
+        start + self.digits.len() <= ID_DIGITS && self.digits.iter().zip(start..).all(|(wanted, at)| digit(id, at) == *wanted)
+    }
+}
+
+fn digit(id: &Id, position: usize) -> u32 {
+    let byte = u32::from(id[position / 2]);
+    if position.is_multiple_of(2) { byte / 16 } else { byte % 16 }
+}
+
+pub(super) fn ambiguous(text: &str, ids: &str) -> RpcError {
+    RpcError::Parameters(format!("{} is ambiguous. Give one of these: {ids}", abbreviated(text)))
+}
+
+/// The result of a search that must not find more than one id.
+pub(super) fn the_only(text: &str, found: &[Id]) -> Result<Option<Id>, RpcError> {
+    if found.len() > 1 {
+        return Err(ambiguous(text, &in_full(&found[..found.len().min(LISTED)]).join(", ")));
+    }
+    Ok(found.first().copied())
+}
+
+pub(super) fn in_full(ids: &[Id]) -> Vec<String> {
+    let mut texts: Vec<String> = ids.iter().map(|id| Hash256(*id).to_string()).collect();
+    texts.shared_sort();
+    texts
+}
+
+/// The block with this id, on any branch.
+pub(super) async fn block(client: &NodeClient, text: &str) -> Result<Option<BlockId>, RpcError> {
+    if let Ok(id) = text.parse() {
+        return Ok(Some(id));
+    }
+
+    let mut search = Search::new(text);
+    let query = client.query(move |state: &State| {
+        let ledger = state.ledger();
+        for height in 0..=ledger.tip().height {
+            if let Some(id) = ledger.at_height(height) {
+                search.offer(id.0);
+            }
+        }
+        for tip in ledger.branch_tips() {
+            let mut id = tip.id;
+            while let Some(header) = ledger.header(&id)
+                && ledger.at_height(header.height) != Some(id)
+            {
+                search.offer(id.0);
+                id = header.parent;
+            }
+        }
+        search.found
+    });
+    Ok(the_only(text, &query.await?)?.map(BlockId))
+}
+
+/// Searches `known`, the accounts on the chain, and those that pending payments will create.
+pub(super) async fn accounts(client: &NodeClient, known: &[AccountId], text: &str) -> Result<Vec<Id>, RpcError> {
+    let query = client.query(|state: &State| {
+        let mut others = vec![state.id().account()];
+        for peer in state.ready_peers() {
+            others.push(peer.account());
+        }
+        for (_, transaction) in state.mempool().entries() {
+            others.push(transaction.transfer.to);
+        }
+        // A clone shares the accounts, so the node does not wait for the search.
+        (state.ledger().state().clone(), others)
+    });
+    let (on_chain, others) = query.await?;
+
+    let mut search = Search::new(text);
+    for (account, _) in on_chain.iter() {
+        search.offer(account.0);
+    }
+    for account in others.iter().chain(known) {
+        search.offer(account.0);
+    }
+    Ok(search.found)
+}
+
+/// Searches the mempool and the payments that the node follows.
+pub(super) async fn recent_payments(client: &NodeClient, text: &str) -> Result<Vec<Id>, RpcError> {
+    let mut search = Search::new(text);
+    let query = client.query(move |state: &State| {
+        for (id, _) in state.mempool().entries() {
+            search.offer(id.0);
+        }
+        for (id, _) in state.payments() {
+            search.offer(id.0);
+        }
+        search.found
+    });
+    Ok(query.await?)
+}
+
+/// Searches the last blocks, which takes much longer.
+pub(super) async fn mined_payments(client: &NodeClient, text: &str) -> Result<Vec<Id>, RpcError> {
+    let mut search = Search::new(text);
+    let mut blocks = Blocks::below(client, client.tip().await?.height + 1).await?;
+    while search.found.is_empty()
+        && let Some(block) = blocks.next().await?
+    {
+        for transaction in &block.transactions {
+            search.offer(transaction.id().0);
+        }
+    }
+    Ok(search.found)
+}
+
+/// The payment with this id.
+pub(super) async fn payment(client: &NodeClient, text: &str) -> Result<Option<TxId>, RpcError> {
+    if let Ok(id) = text.parse() {
+        return Ok(Some(id));
+    }
+    check(text)?;
+
+    let mut found = recent_payments(client, text).await?;
+    if found.is_empty() {
+        found = mined_payments(client, text).await?;
+    }
+    Ok(the_only(text, &found)?.map(TxId))
+}
+
+/// Checks the parameter `id`.
+pub(super) fn check(text: &str) -> Result<(), RpcError> {
+    if is_short_id(text) {
+        return Ok(());
+    }
+    Err(RpcError::Parameters(format!(
+        "the parameter `id` is invalid: expected {SHORT_ID_DIGITS} to {ID_DIGITS} hexadecimal digits"
+    )))
+}
