@@ -50,6 +50,9 @@ const GUESSES: &[(&str, &str, &str)] = &[
     ("plot", "--port WORD OTHER", "this command reserves disk space for mining, as in `rumormill plot 8080 --size 100MB`. For charts, see `--report` in `rumormill cluster --help`"),
     ("protocol", "run test", "run a protocol on a cluster: `rumormill cluster chat.toml --protocol \"python3 chat.py\"`"),
     ("protocol", "WORD", "create a protocol with `rumormill protocol new chat`"),
+    ("rpc", "OPTION", "write a method's parameters as NAME=VALUE, as in `rumormill rpc mining_mine blocks=3`"),
+    ("wallet", "WORD", "`rumormill wallet` creates a wallet by itself, or prints its account. To use it, see `faucet`, `pay` and `balance`"),
+    ("pay", "--to --amount NUMBER", "the recipient and the amount are positional, and `--wait=6` needs its `=`: `rumormill pay 8f3ac21e 12.50 --wait=6`"),
     ("web", "--port -p --host NUMBER", "use `--listen 127.0.0.1:8000`"),
 ];
 

@@ -128,6 +128,7 @@ fn rpc_leads_from_a_wrong_call_to_the_right_one() {
         ("lab_fault fault=kill=n2 for=20s", 1, "lab_fault 'fault=kill=n2 for=20s'"),
         ("chain_block 1", 2, "rumormill rpc chain_block block=1"),
         ("chain_block height=1", 1, "rumormill rpc chain_block block=1"),
+        ("lab_kill n1", 2, "rumormill rpc lab_kill seconds=10 node=n2"),
         ("getblockcount", 1, "`rumormill rpc` lists them"),
     ] {
         let (code, _, errors) = run_in(home, &format!("rpc {call}"));

@@ -128,7 +128,7 @@ impl<'de> Deserialize<'de> for HeightOrId {
         match digits.parse::<u64>() {
             Ok(height) if height.to_string() == digits => Ok(Self::Height(height)),
             _ if is_short_id(&text) => Ok(Self::Id(text)),
-            _ => Err(serde::de::Error::custom("expected a height or an id, which chain_tip returns for the latest block")),
+            _ => Err(serde::de::Error::custom("it names no block (for the latest one, call chain_tip)")),
         }
     }
 }

@@ -25,8 +25,10 @@ pub(super) fn add(methods: &mut Registry) {
     methods.mark_last(CLUSTER);
     methods.add("lab_kill", Write, "Kills a node, as `kill -9` would.", kill);
     methods.mark_last(CLUSTER);
+    methods.show_node_in_example();
     methods.add("lab_restart", Write, "Starts a node that's down, or restarts a running one.", restart);
     methods.mark_last(CLUSTER);
+    methods.show_node_in_example();
     methods.add("lab_fault", Write, FAULT, fault);
     methods.mark_last(CLUSTER);
     methods.add("lab_undo", Write, "Undoes a fault.", undo);

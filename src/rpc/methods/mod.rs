@@ -229,6 +229,13 @@ impl Registry {
         }
     }
 
+    /// For the last method, if nobody would want to call it without choosing the node.
+    fn show_node_in_example(&mut self) {
+        if let Some(node) = self.methods.last_mut().and_then(|method| method["params"].as_array_mut()?.last_mut()) {
+            node["schema"]["examples"] = json!(["n2"]);
+        }
+    }
+
     /// Adds the description of a method. Returns the names of its parameters in order.
     fn describe<P: JsonSchema, R: JsonSchema>(&mut self, name: &str, access: Access, description: &str) -> Vec<String> {
         let (parameters, result) = (P::json_schema(&mut self.schemas), self.schemas.subschema_for::<R>());

@@ -81,9 +81,9 @@ fn invalid(parameter: &Value, value: &Value, error: &str) -> String {
 
     let reason = match expected(&parameter["schema"], value) {
         Some(kind) => format!("expected {kind}, but found {}", abbreviated(&value.to_string())),
-        None => abbreviated(error),
+        None => format!("{}. {}", abbreviated(error), description_of(parameter)),
     };
-    format!("the parameter `{name}` is invalid: {reason}. {}", description_of(parameter))
+    format!("the parameter `{name}` is invalid: {reason}")
 }
 
 /// What to write in place of an amount that isn't a whole number.
