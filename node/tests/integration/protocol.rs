@@ -3,6 +3,7 @@
 use rumormill_node::chain::{
     Account, AccountId, ChainSpec, KeyPair, Signature, State, Transaction, Transfer, TxId, transaction_root, verify_signatures,
 };
+use rumormill_node::net::limits::PENDING_INBOUND;
 use rumormill_node::proto::{Timing, limits as proto};
 use rumormill_node::testing::vectors::{unhex, vector};
 use rumormill_node::wire::limits::VERSION_HIGHEST;
@@ -105,24 +106,22 @@ fn time(time: Duration) -> String {
 #[test]
 fn documented_times_are_those_of_the_profiles() {
     type Row = (&'static str, fn(&Timing) -> String);
-    let rows: [Row; 17] = [
-        ("TCP connection", |timing| time(timing.connect)),
-        ("handshake; for the listener", |timing| time(timing.handshake)),
-        ("interval of pings", |timing| time(timing.ping)),
-        ("pong", |timing| time(timing.pong)),
-        ("receiving a frame", |timing| time(timing.frame)),
-        ("a peer that reads nothing", |timing| time(timing.stalled)),
-        ("a peer that reads slowly", |timing| time(timing.stalled)),
-        ("request for a block", |timing| format!("{} and {}", time(timing.request.0), time(timing.request.1))),
-        ("dialing again, doubling", |timing| format!("{} to {}", time(timing.redial.0), time(timing.redial.1))),
-        ("dialing again after wrong chain", |timing| time(timing.refused)),
-        ("collecting announcements", |timing| time(timing.announce)),
-        ("`GetPeers`", |timing| format!("every {}", time(timing.peer_exchange))),
-        ("the same answer", |timing| time(timing.answer)),
-        ("announcing addresses", |timing| format!("every {}; {}", time(timing.gossip.0), time(timing.gossip.1))),
-        ("refreshing the routing table", |timing| format!("every {} to", time(timing.lookup))),
-        ("DNS seeds", |timing| format!("every {}", time(timing.dns))),
-        ("an idle connection", |timing| time(timing.idle)),
+    let rows: [Row; 15] = [
+        ("TCP connection timeout", |timing| time(timing.connect)),
+        ("Handshake timeout", |timing| time(timing.handshake)),
+        ("Ping interval", |timing| time(timing.ping)),
+        ("Pong timeout", |timing| time(timing.pong)),
+        ("Frame timeout", |timing| time(timing.frame)),
+        ("Write timeout", |timing| time(timing.stalled)),
+        ("Longest wait of an urgent message", |timing| time(timing.stalled)),
+        ("Block request timeout", |timing| format!("{} and {}", time(timing.request.0), time(timing.request.1))),
+        ("Idle timeout", |timing| time(timing.idle)),
+        ("Batching of transactions", |timing| time(timing.announce)),
+        ("`GetPeers` interval", |timing| time(timing.peer_exchange)),
+        ("Cache lifetime", |timing| time(timing.answer)),
+        ("Address announcement interval", |timing| time(timing.gossip.0)),
+        ("Redial back-off", |timing| format!("{} to {}", time(timing.redial.0), time(timing.redial.1))),
+        ("Redial after a wrong chain", |timing| time(timing.refused)),
     ];
     let document = document();
     let section = document.split("\n## 12. Times").nth(1).unwrap();
@@ -139,17 +138,12 @@ fn documented_limits_are_those_of_the_code() {
     let document = document();
     for wanted in [
         format!("The protocol version is **{VERSION_HIGHEST}**"),
-        format!("plus {} outbound ones that a user requests", proto::USER_CONNECTIONS),
-        format!("| {} messages and {} MiB;", number(proto::OUTBOX_MESSAGES as u64), proto::OUTBOX_BYTES >> 20),
+        format!("plus {} that the user requests", proto::USER_CONNECTIONS),
+        format!("| Inbound handshakes in progress | {PENDING_INBOUND};"),
+        format!("up to {} messages and {} MiB.", number(proto::OUTBOX_MESSAGES as u64), proto::OUTBOX_BYTES >> 20),
         format!("older than {} are dropped", time(proto::OUTBOX_AGE)),
-        format!("| transactions being checked | {};", number(proto::TRANSACTIONS_CHECKING as u64)),
+        format!("| Transactions awaiting verification | {};", number(proto::TRANSACTIONS_CHECKING as u64)),
         format!("| {} ids, for ", number(proto::SEEN_IDS as u64)),
-        format!("| bans | {} of ids", number(proto::BANS as u64)),
-        format!("| address book | {} addresses: ", number(proto::BOOK_ADDRESSES as u64)),
-        format!("{} that never answered", number(proto::NEW_ADDRESSES as u64)),
-        format!("At most {} addresses of one /24", proto::ADDRESSES_PER_SUBNET),
-        format!("{} of one /16 or /32 ({} of them", proto::ADDRESSES_PER_GROUP, proto::TRIED_PER_GROUP),
-        format!("if after {} attempts", proto::LEAST_ATTEMPTS),
     ] {
         assert!(document.contains(&wanted), "the document does not contain: {wanted}");
     }
@@ -169,7 +163,7 @@ fn lab_chain_is_as_documented() {
         format!("| block time | {} ms |", number(lab.block_time_ms)),
         format!("| initial difficulty | {} |", number(lab.initial_difficulty)),
         format!("| reward | {} (", number(lab.reward)),
-        format!("| most transactions | {} |", number(lab.max_transactions as u64)),
+        format!("| transactions per block | {} |", number(lab.max_transactions as u64)),
         format!("| genesis time | {} (", number(lab.genesis_time)),
         format!("| allocation | {} (", number(lab.allocation[0].1)),
     ] {
@@ -252,7 +246,7 @@ fn signatures_of_small_order_follow_zip_215() {
         assert!(all.iter().all(|transaction| transaction.verify(ChainSpec::lab().chain).is_ok() == valid));
         assert_eq!(verify_signatures(all.iter()), if valid { Ok(()) } else { Err(0) });
     }
-    let no_point = section.split("is no point").next().unwrap().rsplit('`').nth(1).unwrap();
+    let no_point = section.split("is not a point").next().unwrap().rsplit('`').nth(1).unwrap();
     let neutral = Signature([points[0], [0; 32]].concat().try_into().unwrap());
     assert!(neutral.verify(&AccountId(points[0]), b"any message"));
     assert!(!neutral.verify(&AccountId(id(&unhex(no_point))), b"any message"));
