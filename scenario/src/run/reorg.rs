@@ -2,6 +2,7 @@
 
 use super::node_factory::{connect_block, mine_block};
 use crate::limits::{REORG_BLOCKS, REORG_TIMEOUT};
+use crate::values::format::plural;
 use rumormill_node::chain::{AccountId, Block, BlockId, KeyPair, Ledger, SealKind};
 use rumormill_node::net::{MiningError, NodeClient, RequestError, node_time};
 use rumormill_node::proto::{Event, State};
@@ -140,7 +141,7 @@ impl Branch {
         while let Some(event) = events.next().await {
             match event {
                 Event::Reorg { depth, new_tip, .. } if branch.blocks.iter().any(|block| block.id() == new_tip) => {
-                    return Ok(format!("replaced {depth} blocks; the tip is {new_tip}"));
+                    return Ok(format!("replaced {}; the tip is {new_tip}", plural(depth, "block", "blocks")));
                 }
                 Event::TipChanged { .. } => branch = branch.overtake(client).await?,
                 _ => {}

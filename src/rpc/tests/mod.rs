@@ -164,7 +164,7 @@ async fn node_is_controlled_at_run_time() {
     assert_eq!((&replaced["header"]["id"], &replaced["on_main_chain"]), (&json!(mined[0]), &json!(true)));
 
     let again: String = client.call("lab_reorg", json!({ "depth": 1 })).await.unwrap();
-    assert!(again.starts_with("replaced 1 blocks"), "{again}");
+    assert!(again.starts_with("replaced 1 block;"), "{again}");
 
     server.node.command(rumormill_node::proto::Command::Finalize(mined[0].parse().unwrap()));
     let height = server.node.tip().await.unwrap().height;

@@ -32,7 +32,7 @@ pub(super) fn draw_advice(ctx: &mut RenderContext<'_>, area: Rect, node: &Node, 
 /// Ways to get a peer, each with what the user has to type.
 fn advice(ctx: &RenderContext<'_>, node: &Node) -> Vec<(&'static str, String)> {
     if matches!(ctx.condition(node), Condition::Connecting | Condition::NoAnswer) {
-        return vec![("The node has not answered.", String::new())];
+        return vec![("The node hasn't answered.", String::new())];
     }
     if !node.is_running() {
         return vec![("The node is not running.", String::new())];

@@ -63,11 +63,6 @@ pub(super) fn blocks_behind(snapshot: &Snapshot, nodes: &[&Node]) -> u64 {
     best.unwrap_or(0).saturating_sub(own.unwrap_or(0))
 }
 
-/// `{n0, n1, n7}` or `{n3..n6}`
-pub(super) fn node_set(nodes: &[&Node]) -> String {
-    format!("{{{}}}", names(nodes))
-}
-
 /// `n0, n1, n7` or `n3..n6`. Other names than these have no order, so they are not abbreviated.
 pub(super) fn names(nodes: &[&Node]) -> String {
     let names =
@@ -201,7 +196,7 @@ pub(super) fn disagreement(snapshot: &Snapshot, problems: &mut Vec<Problem>) {
         let work = tips.filter_map(|tip| snapshot.branch_work(tip)).max().filter(|work| *work > 0);
         work.map_or_else(String::new, |work| format!(" with work {}", format::exact(work)))
     };
-    let side = |branch: &Branch<'_>| format!("{} on {}{}", node_set(&branch.nodes), name(branch), work(branch));
+    let side = |branch: &Branch<'_>| format!("branch {} ({}){}", name(branch), names(&branch.nodes), work(branch));
     let sides = branches.iter().take(MAX_SETS).map(side).collect::<Vec<_>>().join(", ");
     let (severity, advice) = if depth >= DEEP_FORK {
         (Severity::Critical, "the branch with more work should have replaced the other")
@@ -209,7 +204,8 @@ pub(super) fn disagreement(snapshot: &Snapshot, problems: &mut Vec<Problem>) {
         (Severity::Warning, "two blocks at once; the next block decides")
     };
     let last_common = snapshot.fork().map_or(height.saturating_sub(depth), |fork| fork.since);
-    let text = format!("fork since block {last_common} for {}: {sides}, {depth} deep; {advice}", time_since(snapshot, since));
+    let depth = format::plural(depth, "block", "blocks");
+    let text = format!("fork since block {last_common} for {}, {depth} deep: {sides}; {advice}", time_since(snapshot, since));
     report(problems, ProblemKind::TipsDisagree, severity, Subject::Cluster, text);
 }
 

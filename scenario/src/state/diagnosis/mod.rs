@@ -191,9 +191,11 @@ fn nodes_down(snapshot: &Snapshot, problems: &mut Vec<Problem>) {
         let is_linked = snapshot.nodes.iter().flat_map(|other| &other.peers).any(|peer| peer.node == Some(node.index));
         let (severity, text) = match node.is_silent {
             true if is_linked => {
-                (Severity::Warning, format!("{name} has not answered for {time}, but its peers still have a connection"))
+                (Severity::Warning, format!("{name} hasn't answered for {time}, but its peers are still connected to it"))
             }
-            true => (Severity::Warning, format!("{name} has not answered for {time}: {reason}")),
+            // A timeout would only say the same thing again. Recordings hold reasons as text.
+            true if reason.starts_with("no answer") => (Severity::Warning, format!("{name} hasn't answered for {time}")),
+            true => (Severity::Warning, format!("{name} hasn't answered for {time}: {reason}")),
             // Nobody knows since when.
             false if snapshot.kind == RunKind::Watch && node.id.is_empty() => {
                 (Severity::Critical, format!("{name} is down: {reason}"))

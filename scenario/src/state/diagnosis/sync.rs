@@ -177,6 +177,8 @@ pub(super) fn lagging(snapshot: &Snapshot, partitions: &[Vec<&Node>], problems: 
         let (cause, keys) = match (ahead, node.peers.len()) {
             (0, 0) => ("it has no peers".to_owned(), String::new()),
             (0, _) => ("its peers report nothing newer; it needs another peer".to_owned(), String::new()),
+            (_, 1) => ("its only peer has newer blocks, but none arrive".to_owned(), in_peers("it")),
+            (1, peers) => (format!("1 of its {peers} peers has newer blocks, but none arrive"), in_peers("them")),
             (_, peers) => (format!("{ahead} of its {peers} peers have newer blocks, but none arrive"), in_peers("them")),
         };
         // A watcher does not know for how long the node was behind before it looked.

@@ -1,4 +1,4 @@
-use super::agreement::node_set;
+use super::agreement::names;
 use super::*;
 use crate::state::model::{
     BlockLine, BlockPlace, ChainBlock, Clock, Fork, Link, LinkEnd, Load, Mining, ReputationChange, Stall, Sync, SyncPhase,
@@ -197,15 +197,15 @@ fn partition_is_attributed_to_all_faults_that_cut_links() {
 fn consecutive_nodes_are_abbreviated() {
     let mut snapshot = snapshots::cluster(40, 100);
     let all: Vec<&Node> = snapshot.nodes.iter().collect();
-    assert_eq!(node_set(&all), "{n0..n39}");
+    assert_eq!(names(&all), "n0..n39");
     let even: Vec<&Node> = snapshot.nodes.iter().step_by(2).collect();
-    assert_eq!(node_set(&even), "{n0, n2, n4, n6, n8, n10 and 14 more}");
-    assert_eq!(node_set(&all[3..5]), "{n3, n4}");
+    assert_eq!(names(&even), "n0, n2, n4, n6, n8, n10 and 14 more");
+    assert_eq!(names(&all[3..5]), "n3, n4");
     for (node, name) in snapshot.nodes.iter_mut().zip(["bob", "dora", "ada", "cem"]) {
         node.name = name.to_owned();
     }
     let some: Vec<&Node> = snapshot.nodes.iter().take(8).collect();
-    assert_eq!(node_set(&some), "{bob, dora, ada, cem, n4..n7}");
+    assert_eq!(names(&some), "bob, dora, ada, cem, n4..n7");
 }
 
 /// Gives a node other blocks from a height on.
@@ -237,12 +237,12 @@ fn deep_forks_are_critical_and_shallow_ones_are_not() {
     fork(&mut snapshot, 1, 100);
     let found = problem(&snapshot);
     assert_eq!((found.kind, found.severity), (ProblemKind::TipsDisagree, Severity::Warning));
-    let expected = "fork since block 99 for 20 s: {n0, n2, n3} on 0000, {n1} on ff00, 1 deep";
+    let expected = "fork since block 99 for 20 s, 1 block deep: branch 0000 (n0, n2, n3), branch ff00 (n1);";
     assert!(found.text.starts_with(expected), "{}", found.text);
     fork(&mut snapshot, 1, 97);
     let found = problem(&snapshot);
     assert_eq!((found.kind, found.severity), (ProblemKind::TipsDisagree, Severity::Critical));
-    assert!(found.text.contains("4 deep"), "{}", found.text);
+    assert!(found.text.contains("4 blocks deep"), "{}", found.text);
     assert_eq!(health(&snapshot), (Some(Severity::Critical), "FORK tips disagree".to_owned()));
 }
 
@@ -303,6 +303,8 @@ fn lagging_node_is_reported_with_the_state_of_its_peers() {
     let found = problem(&snapshot);
     assert_eq!((found.kind, found.severity, found.subject), (ProblemKind::Lagging, Severity::Warning, Subject::Node(1)));
     assert!(found.text.starts_with("n1 is 6 blocks behind for 30 s: 2 of its 2 peers have newer blocks"), "{}", found.text);
+    snapshot.nodes[1].peers[0].height = 94;
+    assert!(problem(&snapshot).text.contains("1 of its 2 peers has newer blocks"));
     snapshot.nodes[1].peers.iter_mut().for_each(|peer| peer.height = 94);
     assert!(problem(&snapshot).text.contains("nothing newer"));
 }

@@ -117,11 +117,7 @@ fn watcher_that_returns_counts_nothing_twice() {
     let before = watcher.snapshot(600_000);
     watcher.apply(603_500, RunEvent::Silent { node: 0, reason: "no answer".to_owned() });
     let silent = watcher.snapshot(604_000);
-    assert!(
-        silent.nodes[0].is_silent && silent.problems[0].text == "alice has not answered for 4 s: no answer",
-        "{:?}",
-        silent.problems
-    );
+    assert!(silent.nodes[0].is_silent && silent.problems[0].text == "alice hasn't answered for 4 s", "{:?}", silent.problems);
     attach(&mut watcher, 620, 0, Value::Null);
     let after = watcher.snapshot(620_000);
     assert_eq!(texts(&after), ["started", ":8007 joined", "did not answer for 20 s"]);
