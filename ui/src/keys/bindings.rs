@@ -192,154 +192,151 @@ static TABLE: &[KeyBinding] = &[
     hint(Action::Left, "node", &[key(KeyCode::Left), ch('h')]).views(NODE_VIEWS).help("Shows the previous node"),
     hint(Action::Right, "node", &[key(KeyCode::Right)])
         .views(NODE_VIEWS)
-        .help("Shows the next node. In Messages, Sync, Chain and Logs, the first press shows only the selected node"),
+        .help("Shows the next node, or narrows a view of all nodes to the selected one"),
     bind(Action::NextPanel, "panel", &[ch('l')]).views(&[ViewId::Faults]).help("Goes to the next panel"),
-    bind(Action::Right, "node", &[ch('l')]).views(&[ViewId::Messages, ViewId::Sync, ViewId::Chain, ViewId::Logs]).help("Shows the next node"),
-    hint(Action::Enter, "open", &[key(KeyCode::Enter)]).views(&[ViewId::Cluster, ViewId::Node, ViewId::Peers, ViewId::Messages, ViewId::Sync, ViewId::Chain, ViewId::Faults]).help(
-        "Opens the selected item: the messages with a peer or on a link, a node, the subject of a problem, the path of a message, a block, a reorg, or the log at the time of an event. On a fault, undoes it",
-    ),
-    hint(Action::Topology, "network", &[ch('t')]).views(&[ViewId::Cluster]).help("Shows only the network, or the whole view again"),
+    bind(Action::Right, "node", &[ch('l')])
+        .views(&[ViewId::Messages, ViewId::Sync, ViewId::Chain, ViewId::Logs])
+        .help("Shows the next node"),
+    hint(Action::Enter, "open", &[key(KeyCode::Enter)])
+        .views(&[ViewId::Cluster, ViewId::Node, ViewId::Peers, ViewId::Messages, ViewId::Sync, ViewId::Chain, ViewId::Faults])
+        .help("Opens whatever is selected. On a fault, undoes it"),
+    hint(Action::Topology, "network", &[ch('t')]).views(&[ViewId::Cluster]).help("Enlarges or restores the network"),
     hint(Action::Ranking, "ranking", &[ch('R')])
         .views(&[ViewId::Cluster])
         .requires(Class)
-        .help("Shows only the ranking of a class, or the whole view again"),
-    fault(Action::Partition, "partition", &[ch('p')]).help("Separates the marked nodes, or the selected one, from all others"),
+        .help("Enlarges or restores a class's ranking"),
+    fault(Action::Partition, "partition", &[ch('p')]).help("Separates the selected or marked nodes from the rest"),
     hint(Action::PreviousPanel, "panel", &[key(KeyCode::Left), ch('h')]).views(PANEL_VIEWS).help("Goes to the previous panel"),
     hint(Action::NextPanel, "panel", &[key(KeyCode::Right)]).views(PANEL_VIEWS).help("Goes to the next panel"),
-    hint(Action::Back, "back", &[key(KeyCode::Esc), key(KeyCode::Backspace)]).help("Returns to the previous view; closes help"),
-    bind(Action::Publish, "publish", &[ch('M')]).requires(Peers).help(
-        "Publishes a test message from the selected node; the Messages view shows its path and the time to reach all nodes",
-    ),
-    bind(Action::Mine, "mine", &[ch('N')]).requires(Peers).help("Has the selected node mine a new block now, even if it isn't a miner"),
+    hint(Action::Back, "back", &[key(KeyCode::Esc), key(KeyCode::Backspace)]).help("Goes back, or closes the help"),
+    bind(Action::Publish, "publish", &[ch('M')]).requires(Peers).help("Publishes a test message, which the Messages view traces"),
+    bind(Action::Mine, "mine", &[ch('N')]).requires(Peers).help("Mines a block on the selected node"),
     hint(Action::Pay, "pay", &[ch('$')])
         .views(&[ViewId::Cluster, ViewId::Node, ViewId::Peers, ViewId::Payments])
         .requires(Peers)
-        .help("Opens a form to pay from the account of the selected node; proposes the selected peer"),
-    payment(Action::Bump, "bump", &[ch('b')]).help("Offers a higher fee for the selected payment of a node; asks for the fee"),
-    payment(Action::CancelPayment, "cancel", &[ch('c')]).help("Cancels the selected payment of a node, after confirmation"),
-    hint(Action::Traffic, "traffic", &[ch('T')])
-        .requires(Requires::Traffic)
-        .help("Starts or stops small payments from a single node to its peers"),
-    peer(Action::Connect, "connect", &[ch('a')]).help("Connects the selected node to an address; asks for the address"),
-    peer(Action::Disconnect, "disconnect", &[ch('X')]).help("Closes the connection with the selected peer, which may reconnect"),
-    peer(Action::Ban, "ban", &[ch('B')]).help("Bans the selected peer; asks for the duration"),
+        .help("Pays from the selected node's account"),
+    payment(Action::Bump, "bump", &[ch('b')]).help("Raises the selected payment's fee"),
+    payment(Action::CancelPayment, "cancel", &[ch('c')]).help("Cancels the selected payment"),
+    hint(Action::Traffic, "traffic", &[ch('T')]).requires(Requires::Traffic).help("Toggles a single node's generated payments"),
+    peer(Action::Connect, "connect", &[ch('a')]).help("Connects to an address"),
+    peer(Action::Disconnect, "disconnect", &[ch('X')]).help("Disconnects the selected peer, which may reconnect"),
+    peer(Action::Ban, "ban", &[ch('B')]).help("Bans the selected peer"),
     single(Action::Connect, "connect", &[ch('a')]).help("Connects a single node to an address"),
-    single(Action::Ban, "ban", &[ch('B')]).help("Bans the selected peer of a single node"),
-    peer(Action::Unban, "unban", &[ch('n')]).help("Lifts the selected ban, or the only one; bans are listed below the peers"),
+    single(Action::Ban, "ban", &[ch('B')]).help("Bans a single node's selected peer"),
+    peer(Action::Unban, "unban", &[ch('n')]).help("Lifts a ban, listed below the peers"),
     bind(Action::Forget, "forget", &[ch('F')])
         .views(&[ViewId::Node, ViewId::Peers])
         .requires(Peers)
-        .help("Removes an address from the address book; proposes that of a missing peer"),
+        .help("Removes an address from the address book"),
     fault(Action::Kill, "kill", &[ch('x')]).requires(Cluster).help("Kills the selected node, like kill -9"),
-    fault(Action::Restart, "restart", &[ch('r')]).requires(Cluster).help("Restarts the selected node with its own store"),
-    fault(Action::Cut, "cut", &[ch('c')]).help("Cuts the selected link, or all links of the selected node"),
-    fault(Action::Latency, "latency", &[ch('l')]).help("Adds latency to the selected link, or to all links of the selected node"),
-    fault(Action::Loss, "loss", &[ch('d')]).help("Drops packets on the selected link, or on all links of the selected node"),
-    fault(Action::Bandwidth, "bandwidth", &[ch('b')])
-        .help("Limits the bandwidth of the selected link, or of all links of the selected node"),
-    bind(Action::PauseNode, "pause node", &[ch('z')])
-        .faults(FAULT_VIEWS)
-        .help("Pauses the selected node with its connections open, or resumes it"),
+    fault(Action::Restart, "restart", &[ch('r')]).requires(Cluster).help("Restarts the selected node, keeping its data"),
+    fault(Action::Cut, "cut", &[ch('c')]).help("Cuts the selected link, or all of the node's links"),
+    fault(Action::Latency, "latency", &[ch('l')]).help("Adds latency to the selected links"),
+    fault(Action::Loss, "loss", &[ch('d')]).help("Drops packets on the selected links"),
+    fault(Action::Bandwidth, "bandwidth", &[ch('b')]).help("Limits the bandwidth of the selected links"),
+    bind(Action::PauseNode, "pause node", &[ch('z')]).faults(FAULT_VIEWS).help("Pauses or resumes the selected node"),
     bind(Action::NextLink, "link", &[ch('o')])
         .faults(&[ViewId::Cluster])
-        .help("Selects the next link of the selected node for Enter, c, l, d and b; after the last link, all links"),
-    bind(Action::Mark, "mark", &[ch('v')]).faults(&[ViewId::Cluster]).help("Marks the selected node for p, A, L and !, or unmarks it"),
-    edit(Action::AddNode, "add", &[ch('A')]).help("Adds a node with links to the selected node and the marked ones"),
-    edit(Action::RemoveNode, "remove", &[ch('D')]).help("Removes the selected node from the run, after confirmation"),
+        .help("Selects each of the node's links in turn, then all of them"),
+    bind(Action::Mark, "mark", &[ch('v')]).faults(&[ViewId::Cluster]).help("Marks or unmarks a node for p, A, L and !"),
+    edit(Action::AddNode, "add", &[ch('A')]).help("Adds a node, linked to the selected and marked ones"),
+    edit(Action::RemoveNode, "remove", &[ch('D')]).help("Removes the selected node"),
     hint(Action::Dismiss, "dismiss", &[ch('D')])
         .views(&[ViewId::Cluster, ViewId::Node])
         .requires(Requires::Operator)
-        .help("Hides the selected node if it is down, here and in `rumormill status`, until it starts again"),
-    bind(Action::NextNetwork, "network", &[ch('o')]).requires(Requires::Watch).help("Shows the next network, if the watched nodes are on several"),
-    edit(Action::ToggleLink, "link", &[ch('L')]).help("Links the selected node and the marked one, or removes their link"),
-    edit(Action::HashPower, "hash power", &[ch('H')]).help("Gives the selected node a share of the hash power"),
+        .help("Hides a dead node from `watch` and `status`"),
+    bind(Action::NextNetwork, "network", &[ch('o')]).requires(Requires::Watch).help("Shows the next watched network"),
+    edit(Action::ToggleLink, "link", &[ch('L')]).help("Links or unlinks the selected and marked nodes"),
+    edit(Action::HashPower, "hash power", &[ch('H')]).help("Sets the selected node's share of the hash power"),
     edit(Action::DoubleSpend, "double spend", &[ch('!')])
-        .help("Has the selected miner spend coins twice; the victim is the marked node, or else a peer"),
+        .help("Makes the selected miner double-spend against the marked node or a peer"),
     hint(Action::UndoSelected, "undo this", &[ch('U')]).faults(&[ViewId::Faults]).help("Undoes the selected fault"),
-    hint(Action::Undo, "undo", &[ch('u')]).faults(&[ViewId::Cluster, ViewId::Node, ViewId::Peers, ViewId::Faults]).help("Undoes the last fault"),
-    hint(Action::ClearFaults, "clear all", &[ch('C')]).faults(&[ViewId::Faults]).help("Undoes all faults, after confirmation"),
+    hint(Action::Undo, "undo", &[ch('u')])
+        .faults(&[ViewId::Cluster, ViewId::Node, ViewId::Peers, ViewId::Faults])
+        .help("Undoes the last fault"),
+    hint(Action::ClearFaults, "clear all", &[ch('C')]).faults(&[ViewId::Faults]).help("Undoes all faults"),
     hint(Action::SavePreset, "save as preset", &[ch('e')])
         .views(&[ViewId::Faults])
         .requires(Cluster)
-        .help("Saves the manual faults as a preset that repeats them"),
-    hint(Action::SeekBack, "seek", &[ch('[')]).requires(Replay).help("Seeks back five seconds in the recording"),
-    hint(Action::SeekForward, "seek", &[ch(']')]).requires(Replay).help("Seeks forward five seconds in the recording"),
-    hint(Action::PreviousMark, "mark", &[ch('{')]).requires(Replay).help("Goes to the previous notable event of the recording"),
-    hint(Action::NextMark, "mark", &[ch('}')]).requires(Replay).help("Goes to the next notable event of the recording"),
-    hint(Action::Pause, "pause", &[ch('P')]).requires(Pause).help("Pauses or resumes the run. While an earlier moment is shown, it stops only that"),
+        .help("Saves your faults as a preset"),
+    hint(Action::SeekBack, "seek", &[ch('[')]).requires(Replay).help("Seeks back five seconds in a replay"),
+    hint(Action::SeekForward, "seek", &[ch(']')]).requires(Replay).help("Seeks forward five seconds in a replay"),
+    hint(Action::PreviousMark, "mark", &[ch('{')]).requires(Replay).help("Goes to a replay's previous notable event"),
+    hint(Action::NextMark, "mark", &[ch('}')]).requires(Replay).help("Goes to a replay's next notable event"),
+    hint(Action::Pause, "pause", &[ch('P')])
+        .requires(Pause)
+        .help("Pauses or resumes the run, or only the playback if you have rewound"),
     hint(Action::Step, "step", &[ch('.')]).requires(Step).help("Plays one event of a paused run"),
-    hint(Action::Slower, "speed", &[ch('-')]).requires(Speed).help("Runs at the next lower speed: down to a tenth of real time"),
-    hint(Action::Faster, "speed", &[ch('+'), ch('=')])
-        .requires(Speed)
-        .help("Runs at the next higher speed: up to a hundred times real time, then as fast as it can"),
-    hint(Action::SeekBack, "rewind", &[ch('[')]).requires(Live).help("Shows what happened five seconds before, while the run goes on"),
-    hint(Action::SeekForward, "rewind", &[ch(']')]).requires(Live).help("Goes five seconds forward again, up to the present"),
+    hint(Action::Slower, "speed", &[ch('-')]).requires(Speed).help("Slows the run down"),
+    hint(Action::Faster, "speed", &[ch('+'), ch('=')]).requires(Speed).help("Speeds the run up"),
+    hint(Action::SeekBack, "rewind", &[ch('[')]).requires(Live).help("Rewinds five seconds while a live run continues"),
+    hint(Action::SeekForward, "rewind", &[ch(']')]).requires(Live).help("Goes five seconds forward again"),
     bind(Action::Problems, "problems", &[ch('E')])
-        .help("Lists all problems with their remedies. The next key applies to the node of the selected problem"),
-    bind(Action::Describe, "description", &[ch('i')]).help("Shows the description of the run and its notes so far, and how to join a class"),
+        .help("Lists all problems. The next key applies to the selected problem's node"),
+    bind(Action::Describe, "description", &[ch('i')]).help("Shows the run's description and notes, or how to join a class"),
     bind(Action::PageUp, "page up", &[key(KeyCode::PageUp), ctrl('b')]).help("Moves up a page"),
     bind(Action::PageDown, "page down", &[key(KeyCode::PageDown), ctrl('f')]).help("Moves down a page"),
     bind(Action::HalfPageUp, "half page up", &[ctrl('u')]).help("Moves up half a page"),
     bind(Action::HalfPageDown, "half page down", &[ctrl('d')]).help("Moves down half a page"),
-    bind(Action::First, "first", &[ch('g')]).help("Goes to the first row; among the messages on a link, that is the handshake"),
-    bind(Action::Last, "last", &[ch('G')]).help("Goes to the last row; in the Logs view and in a diagram, follows new lines again"),
-    bind(Action::Home, "home", &[key(KeyCode::Home)]).help("Goes to the first row; in a replay, to its start"),
-    bind(Action::End, "end", &[key(KeyCode::End)]).help("Goes to the last row; in a replay, to its end"),
+    bind(Action::First, "first", &[ch('g')]).help("Goes to the first row, or to a link's handshake"),
+    bind(Action::Last, "last", &[ch('G')]).help("Goes to the last row, and follows a log or a diagram again"),
+    bind(Action::Home, "home", &[key(KeyCode::Home)]).help("Goes to the first row, or to the start of a replay"),
+    bind(Action::End, "end", &[key(KeyCode::End)]).help("Goes to the last row, or to the end of a replay"),
     hint(Action::Metric, "metric", &[ch('m')])
         .views(&[ViewId::Cluster])
-        .help("Labels the links of the network with bandwidth or ping; colors many nodes by lag or branch, and any nodes by a value of a protocol"),
-    bind(Action::NextPanel, "panel", &[ch('w')]).help("Moves the focus to the next panel"),
-    bind(Action::PreviousPanel, "panel", &[ch('W')]).help("Moves the focus to the previous panel"),
-    bind(Action::Enlarge, "enlarge", &[ch('Z')]).help("Shows only the panel with the focus, or all panels again"),
-    hint(Action::Sort, "sort", &[ch('s')]).views(&[ViewId::Cluster, ViewId::Node, ViewId::Peers, ViewId::Sync]).help("Sorts the table by its next column; a click on a title does too"),
-    bind(Action::Reverse, "reverse", &[ch('S')]).views(&[ViewId::Cluster, ViewId::Node, ViewId::Peers, ViewId::Sync]).help("Reverses the sort order"),
-    bind(Action::Columns, "columns", &[ch('|')]).views(&[ViewId::Cluster, ViewId::Node, ViewId::Peers, ViewId::Sync]).help("Chooses the columns of the table"),
-    hint(Action::Follow, "follow", &[ch('f')]).views(&[ViewId::Logs]).help("Follows new lines, or stops following"),
-    hint(Action::NextKind, "kinds", &[ch('f')])
-        .views(&[ViewId::Messages])
-        .help("Shows only messages of the next kind; after the last kind, all messages. In a diagram, chooses the kinds to hide"),
-    bind(Action::Columns, "nodes", &[ch('|')]).views(&[ViewId::Messages]).help("Chooses the nodes of the diagram"),
+        .help("Labels links with bandwidth or ping, or colors nodes by lag, branch or protocol value"),
+    bind(Action::NextPanel, "panel", &[ch('w')]).help("Focuses the next panel"),
+    bind(Action::PreviousPanel, "panel", &[ch('W')]).help("Focuses the previous panel"),
+    bind(Action::Enlarge, "enlarge", &[ch('Z')]).help("Enlarges or restores the focused panel"),
+    hint(Action::Sort, "sort", &[ch('s')])
+        .views(&[ViewId::Cluster, ViewId::Node, ViewId::Peers, ViewId::Sync])
+        .help("Sorts by the next column"),
+    bind(Action::Reverse, "reverse", &[ch('S')])
+        .views(&[ViewId::Cluster, ViewId::Node, ViewId::Peers, ViewId::Sync])
+        .help("Reverses the sort order"),
+    bind(Action::Columns, "columns", &[ch('|')])
+        .views(&[ViewId::Cluster, ViewId::Node, ViewId::Peers, ViewId::Sync])
+        .help("Chooses the table's columns"),
+    hint(Action::Follow, "follow", &[ch('f')]).views(&[ViewId::Logs]).help("Starts or stops following new lines"),
+    hint(Action::NextKind, "kinds", &[ch('f')]).views(&[ViewId::Messages]).help("Filters messages by kind"),
+    bind(Action::Columns, "nodes", &[ch('|')]).views(&[ViewId::Messages]).help("Chooses the diagram's nodes"),
     bind(Action::NextCause, "next cause", &[ch('n')])
         .views(&[ViewId::Messages])
-        .help("In the diagram of a protocol, jumps to each of the conflicting claims, and then back through the faults"),
+        .help("Steps through a failure's conflicting claims and faults"),
     hint(Action::Diagram, "switch", &[ch('d')])
         .views(&[ViewId::Messages])
-        .help("Switches between the sequence diagram of a custom protocol and the relayed blocks and payments"),
-    hint(Action::NextLevel, "level", &[ch('v')])
-        .views(&[ViewId::Logs])
-        .help("Shows the next level: errors only, then also warnings, and so on"),
-    hint(Action::AllNodes, "all nodes", &[ch('a')]).views(&[ViewId::Messages, ViewId::Sync, ViewId::Chain, ViewId::Logs]).help("Shows all nodes again"),
-    hint(Action::Filter, "filter", &[ch('/')])
-        .help("Shows only the rows of the list with the focus that contain the typed text; in the help, searches the keys"),
-    hint(Action::CommandLine, "command", &[ch(':')])
-        .help("Opens the command line: a node, peer, block or view to go to, or a command such as kill n3"),
-    bind(Action::Copy, "copy", &[ch('y')])
-        .help("Copies the selection: an address, an id, a log line, a fault as a line of a preset"),
-    bind(Action::ResetCounters, "reset counters", &[ch('0')]).help("Counts messages, duplicates, drops and reorgs from zero"),
-    hint(Action::Freeze, "freeze", &[ch(' ')]).help("Freezes or unfreezes the view while the run continues"),
+        .help("Switches between a protocol's diagram and the relayed messages"),
+    hint(Action::NextLevel, "level", &[ch('v')]).views(&[ViewId::Logs]).help("Cycles through the log levels"),
+    hint(Action::AllNodes, "all nodes", &[ch('a')])
+        .views(&[ViewId::Messages, ViewId::Sync, ViewId::Chain, ViewId::Logs])
+        .help("Shows all nodes again"),
+    hint(Action::Filter, "filter", &[ch('/')]).help("Filters the focused list, or searches the help"),
+    hint(Action::CommandLine, "command", &[ch(':')]).help("Opens the command line"),
+    bind(Action::Copy, "copy", &[ch('y')]).help("Copies the selected address, id, log line or fault"),
+    bind(Action::ResetCounters, "reset counters", &[ch('0')]).help("Resets the message and reorg counters"),
+    hint(Action::Freeze, "freeze", &[ch(' ')]).help("Freezes or unfreezes the screen, without pausing the run"),
     bind(Action::NextView, "next view", &[key(KeyCode::Tab)]).help("Goes to the next view"),
     bind(Action::PreviousView, "previous view", &[key(KeyCode::BackTab)]).help("Goes to the previous view"),
     // Stands for all views.
     bind(Action::Show(ViewId::Cluster), "", &[]),
-    bind(Action::Stage, "stage", &[ch('V')])
-        .requires(Requires::Stage)
-        .help("Returns to the stage of a demo or a lesson: its note and its large panels"),
+    bind(Action::Stage, "stage", &[ch('V')]).requires(Requires::Stage).help("Returns to the stage of a demo or lesson"),
     stage(Action::PreviousStep, "previous, next", &[key(KeyCode::Left), key(KeyCode::PageUp)])
-        .help("Returns to the previous step and its picture"),
+        .help("Returns to the previous step"),
     stage(Action::NextStep, "previous, next", &[key(KeyCode::Right), ch(' '), key(KeyCode::PageDown)])
-        .help("Plays up to the next step and waits there. Press it again to skip ahead"),
-    stage(Action::Autoplay, "autoplay", &[ch('a')]).help("Starts or stops autoplay, which leaves each note up long enough to read"),
+        .help("Plays to the next step. Press again to skip ahead"),
+    stage(Action::Autoplay, "autoplay", &[ch('a')]).help("Starts or stops autoplay"),
     stage(Action::EditPayment, "edit", &[ch('e')])
         .requires(Requires::CopiedBlocks)
-        .help("Changes the amount of the payment in the selected block. Esc restores all blocks"),
-    stage(Action::Remine, "mine", &[ch('m')]).requires(Requires::CopiedBlocks).help("Mines the selected block again, on top of the one before it"),
-    hint(Action::Help, "help", &[ch('?')]).help("Lists the keys that work here; again, all keys and the words on the dashboard"),
-    bind(Action::Redraw, "redraw", &[ctrl('l')]).help("Draws the screen again, as after another program has written to the terminal"),
-    bind(Action::Suspend, "suspend", &[ctrl('z')]).help("Suspends the program; `fg` in the shell resumes it, and `bg` lets it run without the dashboard"),
+        .help("Edits the selected block's payment. Esc restores all blocks"),
+    stage(Action::Remine, "mine", &[ch('m')]).requires(Requires::CopiedBlocks).help("Mines the selected block again"),
+    hint(Action::Help, "help", &[ch('?')]).help("Lists this view's keys. Press again for all keys and a glossary"),
+    bind(Action::Redraw, "redraw", &[ctrl('l')]).help("Redraws the screen"),
+    bind(Action::Suspend, "suspend", &[ctrl('z')])
+        .help("Suspends the program. `fg` resumes it, and `bg` runs it without the dashboard"),
     hint(Action::Quit, "quit", &[ch('q'), ctrl('c')]).help("Ends the run"),
     hint(Action::Complete, "complete", &[key(KeyCode::Tab)])
         .scope(Scope::CommandLine)
-        .help("Completes the command line; again, with the next candidate"),
+        .help("Completes the word. Press again for the next candidate"),
     bind(Action::PreviousCandidate, "complete", &[key(KeyCode::BackTab)])
         .scope(Scope::CommandLine)
         .help("Completes it with the previous candidate"),
@@ -362,12 +359,16 @@ static TABLE: &[KeyBinding] = &[
         .scope(PopUp)
         .help("Goes to the previous field"),
     hint(Action::NextField, "field", &[key(KeyCode::Down), key(KeyCode::Tab)]).scope(PopUp).help("Goes to the next field"),
-    hint(Action::Decrease, "change", &[key(KeyCode::Left), ch('-')]).scope(Number).help("Decreases the value; digits enter one"),
+    hint(Action::Decrease, "change", &[key(KeyCode::Left), ch('-')])
+        .scope(Number)
+        .help("Decreases the value. You can also type a number"),
     hint(Action::Increase, "change", &[key(KeyCode::Right), ch('+')])
         .scope(Number)
-        .help("Increases the value; after the longest duration: until undone"),
+        .help("Increases the value. Past the longest duration, a fault lasts until you undo it"),
     bind(Action::DeleteCharacter, "erase", BACKSPACE).scope(Number).help("Deletes the last digit"),
-    hint(Action::Confirm, "apply", &[key(KeyCode::Enter)]).scope(PopUp).help("Goes to the next empty field, or applies the pop-up"),
+    hint(Action::Confirm, "apply", &[key(KeyCode::Enter)])
+        .scope(PopUp)
+        .help("Goes to the next empty field, or applies the pop-up"),
     hint(Action::Cancel, "cancel", &[key(KeyCode::Esc)]).scope(PopUp).help("Closes the pop-up without a change"),
     bind(Action::Quit, "quit", &[ctrl('c')]).scope(PopUp).help("Ends the run"),
 ];

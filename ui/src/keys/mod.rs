@@ -2,15 +2,16 @@
 //! change the keys.
 
 mod bindings;
+mod markdown;
 mod summaries;
 
 use crate::style::glyphs::GlyphSet;
 use crate::view_id::ViewId;
 use bindings::KEY_BINDINGS;
 pub(crate) use bindings::main_actions;
+pub use markdown::key_table_markdown;
 use rumormill_scenario::state::model::{Abilities, Recording, RunKind, Snapshot};
 use std::collections::BTreeSet;
-use std::fmt::Write as _;
 use std::str::FromStr;
 
 /// What a key does.
@@ -334,24 +335,12 @@ impl KeyBinding {
         let labels: Vec<_> = self.keys.iter().map(|key| key.label(set)).collect();
         labels.join(" ")
     }
+}
 
-    /// The names of the views that it works in, or such as `everywhere` or `pop-up`.
-    pub(crate) fn scope_label(&self) -> String {
-        match self.scope {
-            Scope::Everywhere if self.requires == Requires::Replay => "replay".to_owned(),
-            Scope::Everywhere if self.requires == Requires::Live => "live run".to_owned(),
-            Scope::Everywhere if self.requires == Requires::Stage => "run with a stage".to_owned(),
-            Scope::Everywhere if self.requires == Requires::Watch => "watch".to_owned(),
-            Scope::Everywhere => "everywhere".to_owned(),
-            Scope::Stage if self.requires == Requires::CopiedBlocks => "copy of blocks".to_owned(),
-            Scope::Stage => "stage".to_owned(),
-            Scope::Input => "filter, command line".to_owned(),
-            Scope::Text => "text input".to_owned(),
-            Scope::CommandLine => "command line".to_owned(),
-            Scope::PopUp | Scope::Number => "pop-up".to_owned(),
-            Scope::Views(views) => views.iter().map(|view| view.name()).collect::<Vec<_>>().join(", "),
-        }
-    }
+/// `Cluster, Node, Peers`
+pub(crate) fn view_names(views: &[ViewId]) -> String {
+    let names: Vec<_> = views.iter().map(|view| view.name()).collect();
+    names.join(", ")
 }
 
 /// The names of keys that are not characters, and their symbols in Unicode.
@@ -460,9 +449,7 @@ impl KeyMap {
         let binding = here.or_else(|| bindings.find(is_elsewhere))?;
         let reason = match binding.scope {
             _ if !binding.requires.is_met(snapshot) => binding.requires.reason(snapshot).to_owned(),
-            Scope::Views(views) if here.is_none() => {
-                format!("only in {}", views.iter().map(|view| view.name()).collect::<Vec<_>>().join(", "))
-            }
+            Scope::Views(views) if here.is_none() => format!("only in {}", view_names(views)),
             _ => return None,
         };
         Some(format!("{}: {reason}", binding.name))
@@ -565,20 +552,6 @@ impl KeyMap {
         }
         None
     }
-}
-
-/// The table in `docs/reference/keys.md`.
-pub fn key_table_markdown() -> String {
-    let mut text = String::from("| Keys | Action | Where | What it does |\n|---|---|---|---|\n");
-    for binding in KEY_BINDINGS.iter() {
-        // In a table, a vertical bar needs a backslash even as code.
-        let label = |key: &Key| format!("`{}`", key.label(GlyphSet::Unicode).replace('|', "\\|"));
-        let keys: Vec<_> = binding.keys.iter().map(label).collect();
-        // Writing into a string cannot fail.
-        let (name, place) = (binding.action.name(), binding.scope_label());
-        let _ = writeln!(text, "| {} | {name} | {place} | {} |", keys.join(" "), binding.help);
-    }
-    text
 }
 
 /// A key that is not necessarily a character.

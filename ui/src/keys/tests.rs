@@ -123,6 +123,13 @@ fn key_table_matches_snapshot() {
 }
 
 #[test]
+fn key_table_lists_every_binding_that_users_can_change() {
+    let table = key_table_markdown();
+    let rows = table.lines().filter(|line| line.starts_with("| `") || line.starts_with("- `"));
+    assert_eq!(rows.count(), KeyMap::default().changeable().count());
+}
+
+#[test]
 fn keys_are_disabled_if_the_run_does_not_support_them() {
     for binding in KEY_BINDINGS.iter().filter(|binding| !matches!(binding.requires, Requires::Nothing | Requires::Live)) {
         for mode in modes() {

@@ -4,7 +4,7 @@ mod short;
 
 use crate::canvas::layout;
 use crate::canvas::line_writer::{width, wrap};
-use crate::keys::{KeyBinding, Requires, Scope};
+use crate::keys::{KeyBinding, Requires, Scope, view_names};
 use crate::panels::relays::contains;
 use crate::state::{Condition, RenderContext};
 use crate::style::glossary::WORDS;
@@ -121,7 +121,7 @@ fn key_lines(ctx: &RenderContext<'_>, view: ViewId, columns: usize, search: &str
             Scope::Stage => "On the stage".to_owned(),
             Scope::CommandLine => "In the command line".to_owned(),
             Scope::PopUp | Scope::Number => "In a pop-up".to_owned(),
-            Scope::Views(_) => format!("In {}", binding.scope_label()),
+            Scope::Views(views) => format!("In {}", view_names(views)),
         };
         match groups.iter_mut().find(|(known, _)| *known == heading) {
             Some((_, group)) => group.push(binding),
