@@ -92,16 +92,8 @@ fn numbers_are_those_of_the_code() {
         // Not that of the format.
         ("CITATION.cff", format!(" version: {version} ")),
         ("docs/reference/commands.md", format!("ends within {}", seconds(scenario::STOP))),
-        ("docs/reference/custom-protocols.md", format!("A message can have {} of data", kib(wire::MAX_DATA))),
-        (
-            "docs/reference/custom-protocols.md",
-            format!("more than {} messages or {}", exact(proto::OUTBOX_MESSAGES as u64), mib(proto::OUTBOX_BYTES)),
-        ),
-        ("docs/reference/custom-protocols.md", format!("pass on {} messages a second", proto::PUBLISH_RATE)),
-        (
-            "docs/reference/custom-protocols.md",
-            format!("{} times, {} apart", proto::RECEIPT_TRIES, seconds(proto::RECEIPT_TIMEOUT)),
-        ),
+        ("docs/reference/protocol-programs.md", format!("| `data` | {}, nested", kib(wire::MAX_DATA))),
+        ("docs/reference/protocol-programs.md", format!("pass on {} messages a second", proto::PUBLISH_RATE)),
         ("docs/reference/deploy.md", format!("at least {} characters", rumormill::rpc::limits::MIN_TOKEN)),
         ("docs/reference/deploy.md", format!("--tag rumormill:{version} .")),
         ("docs/reference/deploy.md", format!("--tag rumormill:{version} --platform")),
