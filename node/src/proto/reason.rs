@@ -63,10 +63,10 @@ pub enum DisconnectReason {
     #[error("another node answers at this address")]
     UnexpectedNode,
     /// The address is pinned to another node; see `Config::pinned`.
-    #[error("this is not node {}, which you expect at this address: another one uses the address", .0.short())]
+    #[error("expected node {}, but another node answers at this address", .0.short())]
     NotPinned(NodeId),
     /// The peer is on another chain.
-    #[error("it is on {theirs}, this node is on {ours}: these are two networks")]
+    #[error("it uses a different --network or --chain ({theirs}, not {ours})")]
     WrongChain {
         /// The peer's chain.
         theirs: ChainTag,

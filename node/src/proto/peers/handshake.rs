@@ -96,7 +96,8 @@ impl Peers {
         } else if hello.chain != cx.chain || hello.genesis != cx.genesis {
             let ours = ChainTag { chain: cx.chain, genesis: cx.genesis };
             let theirs = ChainTag { chain: hello.chain, genesis: hello.genesis };
-            let text = format!("we are on {ours}, you are on {theirs}");
+            // The peer's user reads this after "refused by the peer".
+            let text = "it uses a different --network or --chain".to_owned();
             Some((ErrorCode::WrongChain, text, DisconnectReason::WrongChain { theirs, ours }))
         } else if common < lowest.max(VERSION_LOWEST) {
             let text = format!("we speak versions {VERSION_LOWEST} to {VERSION_HIGHEST}, you {lowest} to {highest}");
