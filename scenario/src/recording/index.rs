@@ -27,6 +27,8 @@ pub(super) struct Index {
     /// The file ends in the middle of a line.
     pub truncated: bool,
     pub unknown_events: u64,
+    /// Roughly the bytes of the lines that a checkpoint holds a copy of: the longest one, and the scenes, which add up.
+    pub checkpoint_bytes: u64,
 }
 
 impl Index {
@@ -39,8 +41,13 @@ impl Index {
         let mut has_invalid_line = false;
         let mut unknown_events = 0;
         let mut slides = 0;
+        let mut longest_line = 0;
+        let mut scene_bytes = 0;
         while let Some(raw) = reader.next_raw()? {
             let peeked = peek(raw);
+            if matches!(peeked, Some((_, b"scene"))) {
+                scene_bytes += raw.len() as u64;
+            }
             if let Some((at, name)) = peeked
                 && !marks.needs(name)
                 && is_known(name)
@@ -58,6 +65,7 @@ impl Index {
                 has_invalid_line = true;
                 break;
             }
+            longest_line = longest_line.max(reader.position.offset - end.offset);
             end = reader.position;
         }
         let notes = marks.list.iter().filter(|mark| mark.kind == Kind::Note).map(|mark| mark.at).collect();
@@ -69,6 +77,7 @@ impl Index {
             marks: marks.into_list(),
             truncated: has_invalid_line || reader.is_truncated,
             unknown_events,
+            checkpoint_bytes: longest_line + scene_bytes,
         })
     }
 }

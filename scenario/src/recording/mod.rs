@@ -6,6 +6,7 @@
 pub mod destination;
 mod format;
 mod index;
+mod large_lines;
 pub mod limits;
 mod player;
 mod reader;

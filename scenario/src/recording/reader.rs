@@ -3,13 +3,17 @@
 
 use super::RecordingError;
 use super::format::is_from_newer_version;
-use super::limits::{MAX_LINE_BYTES, READ_BYTES};
+use super::large_lines::{List, has_too_many_values, shorten_texts, stand_in};
+use super::limits::{HEADER_BYTES, MAX_LINE_BYTES, READ_BYTES, WHOLE_LINE_BYTES};
 use crate::state::{Record, RunInfo};
 use serde::de::IgnoredAny;
 use std::fs::File;
 use std::io::{self, BufRead, BufReader, Cursor, Read, Seek, SeekFrom};
 use std::path::Path;
 use std::sync::Arc;
+
+/// Stands in for a large line that is not one of a recording.
+const INVALID_LINE: &[u8] = b"?";
 
 /// What a recording is read from.
 trait Source: Read + Seek + Send {}
@@ -30,6 +34,18 @@ pub struct Reader {
     pub invalid_line: Option<u64>,
     /// How many lines were skipped, because only a newer version knows their kind of event.
     pub unknown_events: u64,
+    /// Set if the last line is a long list. `line` is then the same control without any items.
+    unread_list: Option<UnreadList>,
+    /// Whether long texts are cut off.
+    pub(super) shortens_texts: bool,
+}
+
+struct UnreadList {
+    list: List,
+    /// Bytes of the line before its first item.
+    head: usize,
+    /// The position of that item in the file.
+    offset: u64,
 }
 
 /// The start of a line.
@@ -64,9 +80,18 @@ impl Reader {
 
     fn new(source: Box<dyn Source>) -> Result<Self, RecordingError> {
         let input = BufReader::with_capacity(READ_BYTES, source);
-        let (run, line, position) = (RunInfo::default(), Vec::new(), Position::default());
-        let mut reader = Self { input, run, line, position, is_truncated: false, invalid_line: None, unknown_events: 0 };
-        match reader.next_raw().map(|line| line.is_some()) {
+        let mut reader = Self {
+            input,
+            run: RunInfo::default(),
+            line: Vec::new(),
+            position: Position::default(),
+            is_truncated: false,
+            invalid_line: None,
+            unknown_events: 0,
+            unread_list: None,
+            shortens_texts: false,
+        };
+        match reader.read_line(HEADER_BYTES) {
             Ok(true) => {}
             Ok(false) if reader.line.is_empty() || reader.line.starts_with(RunInfo::HEADER_START) => {
                 return Err(RecordingError::Empty);
@@ -87,11 +112,17 @@ impl Reader {
         let start = self.run.start;
         loop {
             let position = self.position;
-            let Some(raw) = self.next_raw()? else { return Ok(None) };
-            if let Some(line) = Record::read(start, raw) {
-                return Ok(Some(line));
+            if !self.read_line(WHOLE_LINE_BYTES)? {
+                return Ok(None);
             }
-            if !is_from_newer_version(raw) {
+            let record = match self.unread_list.take() {
+                Some(unread) => self.read_list(&unread)?,
+                None => Record::read(start, &self.line),
+            };
+            if record.is_some() {
+                return Ok(record);
+            }
+            if !is_from_newer_version(&self.line) {
                 // The lines after an invalid one are not trusted.
                 self.is_truncated = true;
                 self.invalid_line = Some(self.position.line);
@@ -102,28 +133,72 @@ impl Reader {
         }
     }
 
-    /// The bytes of the next complete line, without spaces and line breaks around it. Blank lines are skipped.
+    /// The bytes of the next complete line, without spaces and line breaks around it, or of what stands in for a large one.
     pub(super) fn next_raw(&mut self) -> Result<Option<&[u8]>, RecordingError> {
+        Ok(self.read_line(WHOLE_LINE_BYTES)?.then(|| self.line.trim_ascii()))
+    }
+
+    /// Reads the next line that isn't blank, and keeps at most `limit` bytes in memory. Returns false at the end.
+    fn read_line(&mut self, limit: usize) -> Result<bool, RecordingError> {
+        self.unread_list = None;
         while !self.is_truncated {
             self.line.clear();
-            let read = (&mut self.input).take(MAX_LINE_BYTES as u64 + 1).read_until(b'\n', &mut self.line)?;
-            if read == 0 {
+            let mut length = (&mut self.input).take(limit as u64 + 1).read_until(b'\n', &mut self.line)?;
+            if length == 0 {
                 break;
             }
-            let (ends, is_blank) = (self.line.ends_with(b"\n"), self.line.trim_ascii().is_empty());
-            if !ends && read > MAX_LINE_BYTES {
-                return Err(RecordingError::LineTooLong { line: self.position.line + 1 });
+
+            if length > limit || has_too_many_values(&self.line) {
+                length = self.pass_large_line()?;
+            } else if !self.line.ends_with(b"\n") && !self.line.trim_ascii().is_empty() {
+                // Some editors remove the last line feed.
+                self.is_truncated = serde_json::from_slice::<IgnoredAny>(&self.line).is_err();
             }
-            // Some editors remove the last line feed.
-            self.is_truncated = !ends && !is_blank && serde_json::from_slice::<IgnoredAny>(&self.line).is_err();
-            if !self.is_truncated {
-                self.position = Position { offset: self.position.offset + read as u64, line: self.position.line + 1 };
-                if !is_blank {
-                    return Ok(Some(self.line.trim_ascii()));
-                }
+            if self.is_truncated {
+                break;
+            }
+
+            self.position = Position { offset: self.position.offset + length as u64, line: self.position.line + 1 };
+            if self.shortens_texts {
+                shorten_texts(&mut self.line);
+            }
+            if !self.line.trim_ascii().is_empty() {
+                return Ok(true);
             }
         }
-        Ok(None)
+        Ok(false)
+    }
+
+    /// Moves to the end of the line whose beginning has been read, and replaces that by a small line. Returns the full length.
+    fn pass_large_line(&mut self) -> Result<usize, RecordingError> {
+        let number = self.position.line + 1;
+        let mut length = self.line.len();
+        let mut piece = Vec::new();
+        let mut has_ended = self.line.ends_with(b"\n");
+        while !has_ended && !self.is_truncated {
+            piece.clear();
+            length += (&mut self.input).take(READ_BYTES as u64).read_until(b'\n', &mut piece)?;
+            if length > MAX_LINE_BYTES + 1 {
+                return Err(RecordingError::LineTooLong { line: number });
+            }
+            has_ended = piece.ends_with(b"\n");
+            self.is_truncated = piece.is_empty();
+        }
+
+        if let Some((list, head)) = List::of(&self.line) {
+            self.unread_list = Some(UnreadList { list, head, offset: self.position.offset + head as u64 });
+            self.line = List::line(&self.line[..head], b"");
+        } else {
+            self.line = stand_in(&self.line, number).unwrap_or_else(|| INVALID_LINE.to_vec());
+        }
+        Ok(length)
+    }
+
+    /// Goes back to the items of the last line.
+    fn read_list(&mut self, &UnreadList { list, head, offset }: &UnreadList) -> io::Result<Option<Record>> {
+        self.input.seek(SeekFrom::Start(offset))?;
+        let mut items = (&mut self.input).take(self.position.offset - offset);
+        list.read(self.run.start, &self.line[..head], &mut items)
     }
 
     pub(super) fn seek(&mut self, position: Position) -> Result<(), RecordingError> {

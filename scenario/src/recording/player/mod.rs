@@ -5,7 +5,7 @@
 
 use super::RecordingError;
 use super::index::Index;
-use super::limits::{CHECKPOINT_LINES, CHECKPOINT_NODES, CHECKPOINTS, SEEK_LINES};
+use super::limits::{CHECKPOINT_BYTES, CHECKPOINT_LINES, CHECKPOINT_NODES, CHECKPOINT_SHARE, CHECKPOINTS, SEEK_LINES};
 use super::reader::{Position, Reader};
 use crate::measure::SpeedMeter;
 use crate::state::limits::SPEEDS;
@@ -60,7 +60,10 @@ impl Player {
         let mut reader = open()?;
         let nodes = u64::try_from(reader.run.nodes.len().max(1)).unwrap_or(u64::MAX);
         let checkpoints = (CHECKPOINT_NODES as u64 / nodes).clamp(CHECKPOINTS.0 as u64, CHECKPOINTS.1 as u64);
+        reader.shortens_texts = true;
         let index = Index::build(&mut reader)?;
+        let room = CHECKPOINT_BYTES.max(index.end.offset / CHECKPOINT_SHARE);
+        let checkpoints = (room / index.checkpoint_bytes.max(1)).clamp(1, checkpoints);
         let playhead = Playhead::new(open()?, index.end, log_level);
         Ok(Self {
             read_ahead: Playhead::new(open()?, index.end, log_level),
@@ -193,6 +196,10 @@ impl Player {
     /// # Errors
     /// [`RecordingError::Io`].
     pub fn read_ahead(&mut self) -> Result<bool, RecordingError> {
+        // Without room for a second checkpoint, another copy of the state would be of no use.
+        if self.interval >= self.index.end.line {
+            return Ok(false);
+        }
         for _ in 0..SEEK_LINES {
             if self.read_ahead.next_time()?.is_none() {
                 return Ok(false);
@@ -317,7 +324,8 @@ struct Checkpoint {
 }
 
 impl Playhead {
-    fn new(reader: Reader, end: Position, log_level: LogLevel) -> Self {
+    fn new(mut reader: Reader, end: Position, log_level: LogLevel) -> Self {
+        reader.shortens_texts = true;
         let mut run_state = RunState::new(&reader.run);
         run_state.log_level = log_level;
         Self { reader, run_state, end, played: Duration::ZERO, next: None }

@@ -509,3 +509,20 @@ fn replay_goes_to_any_slide_and_waits_there() {
         assert_eq!((snapshot.clock.mode, snapshot.clock.elapsed), (ClockMode::Paused, second * SECOND));
     }
 }
+
+#[test]
+fn long_line_is_not_copied_into_many_checkpoints() {
+    let directory = tempfile::tempdir().unwrap();
+    let path = directory.path().join("run.jsonl");
+    let stopped = Record::Event(NodeEvent { at: Time(1), node: 0, event: Event::Stopped });
+    for (length, checkpoints) in [(1, 5), (3 << 20, 2)] {
+        let headline = Record::Control { at: Time(0), control: RunEvent::Headline { text: "x".repeat(length) } };
+        write(&path, &[vec![headline], vec![stopped.clone(); 10_000]].concat());
+        let mut player = open(&path);
+        while player.read_ahead().unwrap() {}
+        assert_eq!(player.checkpoints.len(), checkpoints);
+
+        player.seek(Duration::MAX).unwrap();
+        assert!(player.snapshot().headline.len() < 2 * crate::recording::limits::TEXT_BYTES);
+    }
+}
