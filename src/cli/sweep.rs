@@ -3,6 +3,7 @@
 use super::preset::print_remarks;
 use crate::error::CliError;
 use crate::output::guard::{Files, Force};
+use crate::output::mixup::{self, Wanted};
 use crate::output::write_stderr;
 use crate::program::{ProgramArguments, Protocols};
 use crate::session::cluster::INTERRUPTED;
@@ -14,10 +15,11 @@ use crate::study::seed_list::Seeds;
 use crate::study::sweep::Sweep;
 use crate::study::vary::Vary;
 use rumormill_node::proto::ProtocolFactories;
-use rumormill_scenario::preset_change;
+use rumormill_scenario::values::shell;
+use rumormill_scenario::{Preset, preset_change};
 use std::collections::BTreeSet;
 use std::num::NonZeroUsize;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
 #[derive(Debug, clap::Args)]
@@ -51,7 +53,7 @@ pub(super) struct SweepArguments {
     #[arg(long, value_name = "I/N", default_value = "1/1", hide_default_value = true)]
     shard: Shard,
     /// Number of runs to do in parallel [default: one for each core]
-    #[arg(long, value_name = "N")]
+    #[arg(long, value_name = "N", value_parser = jobs)]
     jobs: Option<NonZeroUsize>,
     /// Print the manifests of a Job that runs the sweep, instead of running it
     #[cfg(feature = "export")]
@@ -82,20 +84,45 @@ Examples:
   Make a Job with a pod for each part:
     rumormill sweep mine.toml --seeds 1..100 --to kubernetes > job.yaml
 
-To continue after an interruption, run the same command again. For a tutorial, see docs/guide/experiments.md.
+To continue after an interruption, run the same command again.
 
 Exit codes:
   0    all runs are complete
   1    a run missed an expectation, or a runtime error
+  2    a value is invalid, or the file has other results
   130  the sweep was interrupted, or a protocol's program was killed: the complete runs are in the file";
+
+fn jobs(text: &str) -> Result<NonZeroUsize, &'static str> {
+    text.parse().map_err(|_| "write a number from 1 up, or leave out --jobs to use every core")
+}
 
 /// The heading of a warning. The rest differs from setting to setting, and one example is enough.
 fn gist(warning: &str) -> Option<&str> {
     warning.lines().next()
 }
 
+/// Names the cause if the preset is another kind of file, or if `--set` has the values that were meant for `--vary`.
+fn explain(arguments: &SweepArguments, error: CliError) -> CliError {
+    let preset = &arguments.preset;
+    if Preset::find_with(preset, &[]).is_err() {
+        let mixup = mixup::explain(Path::new(preset), Wanted::Preset);
+        return mixup.map_or(error, |mixup| CliError::Usage(format!("PRESET: {preset}: {mixup}")));
+    }
+
+    for change in &arguments.set {
+        let typed = change.replacen(" = ", "=", 1).replace('"', "");
+        let Ok(vary) = typed.parse::<Vary>() else { continue };
+        let is_valid = Preset::find_with(preset, std::slice::from_ref(change)).is_ok();
+        if vary.values.len() > 1 && !is_valid && Study::new(preset, &[], &[vary], None).is_ok() {
+            return CliError::Usage(format!("--set takes one value. To try several, use --vary {}", shell::quote(&typed)));
+        }
+    }
+    error
+}
+
 pub(super) fn run(arguments: &SweepArguments, protocols: ProtocolFactories, shutdown: &Shutdown) -> Result<ExitCode, CliError> {
-    let mut study = Study::new(&arguments.preset, &arguments.set, &arguments.vary, arguments.seeds.clone())?;
+    let study = Study::new(&arguments.preset, &arguments.set, &arguments.vary, arguments.seeds.clone());
+    let mut study = study.map_err(|error| explain(arguments, error))?;
     let presets = study.presets_by_network();
     presets.iter().for_each(|preset| print_remarks(preset));
     let mut printed: BTreeSet<_> = presets.iter().flat_map(|preset| &preset.warnings).map(|warning| gist(warning)).collect();
@@ -140,7 +167,7 @@ pub(super) fn run(arguments: &SweepArguments, protocols: ProtocolFactories, shut
 
 #[cfg(feature = "export")]
 fn print_job(arguments: &SweepArguments, study: &Study) -> Result<ExitCode, CliError> {
-    let text = rumormill_scenario::Preset::text(&arguments.preset)?;
+    let text = Preset::text(&arguments.preset)?;
     if let Some(vary) = arguments.vary.iter().find(|vary| vary.key == "topology.file") {
         return Err(CliError::Usage(format!("--vary {}: the Job has one network. Use --shard on each machine", vary.text)));
     }

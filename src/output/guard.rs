@@ -1,21 +1,15 @@
 //! Checks before a command begins that its outputs destroy nothing: no input, no other output, and no file that took work to make.
 
+use super::mixup::Content;
 use super::report::write_error;
 use crate::error::CliError;
-use rumormill_node::store::text_file::TextReader;
 use rumormill_scenario::Preset;
 use rumormill_scenario::recording::destination::is_stream;
-use rumormill_scenario::state::RunInfo;
-use rumormill_scenario::topology::formats::Network;
 use std::fs::File;
-use std::io::Read;
 use std::path::{Path, PathBuf};
 
 /// First word of the line with a wallet's encrypted key.
 pub(crate) const ENCRYPTED: &str = "argon2id-chacha20poly1305";
-
-/// How much of a file is read to recognize it.
-const BEGINNING: u64 = 64 << 10;
 
 #[derive(Clone, Copy, Debug, Default, clap::Args)]
 pub(crate) struct Force {
@@ -82,7 +76,8 @@ impl<'a> Files<'a> {
                 return refusal(format!("this file is an input of the command. Choose another name{fix}"));
             }
             if replaces {
-                if let Some(content) = place.and_then(|_| valuable_content(path)) {
+                if let Some(content) = place.and_then(|_| Content::of(path)).filter(|content| content.is_valuable()) {
+                    let content = content.name();
                     return refusal(format!("this file is {content}. Choose another name, or use --force to replace it"));
                 }
                 check_writable(option, path)?;
@@ -124,29 +119,6 @@ impl Place {
             }
         }
     }
-}
-
-/// What a file is, if it is more than a report that a run can write again.
-fn valuable_content(path: &Path) -> Option<&'static str> {
-    let mut bytes = Vec::new();
-    // The beginning of a damaged file counts too.
-    let _ = TextReader::new(File::open(path).ok()?).ok()?.take(BEGINNING).read_to_end(&mut bytes);
-    let text = String::from_utf8_lossy(&bytes);
-    let mut lines = text.lines().map(str::trim).filter(|line| !line.is_empty() && !line.starts_with('#'));
-    let first = lines.clone().next().unwrap_or_default();
-    let columns: Vec<_> = first.split([',', ';', '\t']).map(|name| name.trim_matches('"')).collect();
-    let is_preset_line = |line: &str| line.split_once('=').is_some_and(|(key, _)| matches!(key.trim(), "title" | "topology"));
-    Some(match first {
-        _ if bytes.starts_with(RunInfo::HEADER_START) => "a recording",
-        _ if first.starts_with("rumormill plot") => "a plot",
-        _ if first.starts_with(ENCRYPTED) => "a wallet",
-        _ if first.len() == 64 && first.bytes().all(|digit| digit.is_ascii_hexdigit()) => "a key or a wallet",
-        _ if columns.windows(3).any(|names| names == ["version", "preset_hash", "preset"]) => "the result of a sweep",
-        // The page of a study contains its preset.
-        _ if !first.starts_with('<') && lines.any(is_preset_line) => "a preset",
-        _ if Network::read(path).is_ok() => "a network",
-        _ => return None,
-    })
 }
 
 fn check_writable(option: &str, path: &Path) -> Result<(), CliError> {

@@ -3,18 +3,18 @@
 use super::guard::{Files, Force};
 use super::{file, write_stderr, write_stdout};
 use crate::error::CliError;
-use rumormill_node::util::sanitize;
 use rumormill_scenario::report::{ARRIVAL_COLUMNS, Report, RunReport, junit_of_suites, to_csv, to_dot, to_html, to_json};
 use rumormill_scenario::state::Format;
-use rumormill_scenario::state::model::{Snapshot, Verdict};
+use rumormill_scenario::state::model::Snapshot;
 use rumormill_scenario::values::format::short_id;
 use rumormill_scenario::{Outcome, Plan};
 use serde::Serialize;
 use serde_json::json;
 use std::cmp::Reverse;
 use std::fs::File;
-use std::io::{self, BufWriter, Write};
+use std::io::{self, BufWriter, IsTerminal, Write};
 use std::path::{Path, PathBuf};
+use std::time::Duration;
 
 #[derive(Debug, clap::Args)]
 #[command(next_help_heading = "Reports")]
@@ -168,10 +168,22 @@ pub(crate) fn write_error(name: &str, path: &Path, error: &std::io::Error) -> Cl
     CliError::Runtime(format!("{name} {}: cannot write: {error}", path.display()))
 }
 
-/// Prints the result after the last line of a run, or after the dashboard (no format), whose summary contains a common tip.
-pub(crate) fn print(format: Option<Format>, report: &Report<'_>) {
+/// Whether a person reads standard output, and gets a summary in place of the lines for scripts. A dashboard has no format.
+pub(crate) fn is_for_people(format: Option<Format>) -> bool {
+    format != Some(Format::Json) && io::stdout().is_terminal()
+}
+
+/// Prints the result after the last line of a run, or after its dashboard. The nodes ran for `length`.
+pub(crate) fn print(format: Option<Format>, report: &Report<'_>, length: Duration, recording: Option<&Path>) {
+    if is_for_people(format) {
+        write_stdout(&format!("\n{}\n", report.summary(length)));
+        if let Some(path) = recording {
+            write_stdout(&format!("The recording is in {}.\n", path.display()));
+        }
+        return;
+    }
+
     write_stdout(&match format {
-        None if report.outcome.nodes_agree() => format!("{}\n", report.text()),
         Some(Format::Json) => format!("{}\n", json!(VerdictEvent::new(report))),
         // That the nodes have one tip would read like the opposite of the verdict.
         _ if report.facts.verdicts.failures().next().is_some() || report.is_chainless() => format!("{}\n", report.text()),
@@ -187,13 +199,8 @@ pub(crate) fn print_error(details: &str) {
     }
 }
 
-/// Prints a line when the dashboard has closed, with the last state that it has shown.
+/// Prints a line when the dashboard of a node or of `watch` has closed: `142 blocks; tip 00a4f1c2; recording run.jsonl`.
 pub(crate) fn print_summary(last: &Snapshot, log: Option<&Path>, recording: Option<&Path>) {
-    write_stdout(&format!("{}\n", summary(last, log, recording)));
-}
-
-/// `142 blocks; tip 00a4f1c2; expectations: 3 met, 1 missed; recording run.jsonl`, below a line for each missed expectation.
-fn summary(last: &Snapshot, log: Option<&Path>, recording: Option<&Path>) -> String {
     let mut parts = Vec::new();
     // An adversary can have a higher chain that no other node accepts.
     let honest = last.nodes.iter().filter(|node| node.adversary.is_none() && !last.is_chainless);
@@ -201,21 +208,9 @@ fn summary(last: &Snapshot, log: Option<&Path>, recording: Option<&Path>) -> Str
         parts.push(format!("{} block{}", best.height, if best.height == 1 { "" } else { "s" }));
         parts.extend(Some(short_id(&best.tip)).filter(|tip| !tip.is_empty()).map(|tip| format!("tip {tip}")));
     }
-    let counts =
-        [(Verdict::Met, "met"), (Verdict::Missed, "missed"), (Verdict::Pending, "not decided yet")].map(|(verdict, word)| {
-            let count = last.expectations.iter().filter(|line| line.verdict == verdict).count();
-            (count > 0).then(|| format!("{count} {word}"))
-        });
-    let counts: Vec<_> = counts.into_iter().flatten().collect();
-    let is_play = last.expectations.iter().any(|line| line.verdict == Verdict::Ungraded);
-    if !counts.is_empty() && !is_play {
-        parts.push(format!("expectations: {}", counts.join(", ")));
-    }
     parts.extend(log.map(|path| format!("log in {}", path.display())));
     parts.extend(recording.map(|path| format!("recording {}", path.display())));
-    let (verdict, word) = if is_play { (Verdict::Ungraded, "not met, after your changes") } else { (Verdict::Missed, "missed") };
-    let missed = last.expectations.iter().filter(|line| line.verdict == verdict);
-    missed.map(|line| format!("{word}: {}\n", sanitize(&line.text))).chain([parts.join("; ")]).collect()
+    write_stdout(&format!("{}\n", parts.join("; ")));
 }
 
 /// A run that met its expectations may end just after a new block, before all nodes have it.
@@ -259,16 +254,7 @@ mod tests {
     use super::*;
     use rumormill_node::chain::BlockId;
     use rumormill_scenario::measure::TipStatus;
-    use rumormill_scenario::state::model::ExpectationLine;
-    use std::time::Duration;
-
-    #[test]
-    fn summary_names_the_missed_expectations() {
-        let line = |text: &str, verdict| ExpectationLine { text: text.to_owned(), verdict, ..ExpectationLine::default() };
-        let expectations = vec![line("same tip", Verdict::Pending), line("2 peers", Verdict::Missed)];
-        let last = Snapshot { expectations, ..Snapshot::default() };
-        assert_eq!(summary(&last, None, None), "missed: 2 peers\nexpectations: 1 missed, 1 not decided yet");
-    }
+    use rumormill_scenario::state::model::{ExpectationLine, Verdict};
 
     #[test]
     fn disagreement_after_met_expectations_is_explained() {

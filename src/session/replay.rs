@@ -3,8 +3,9 @@
 use super::display::{DisplayArguments, start_dashboard, wait_for_threads};
 use super::{SNAPSHOT_INTERVAL, SnapshotSlot};
 use crate::error::CliError;
+use crate::output::mixup::{self, Wanted};
 use crate::output::report::{self, write_error};
-use crate::output::{is_lost, write_stderr};
+use crate::output::{is_lost, write_stderr, write_stdout};
 use crate::shutdown::{Reason, Shutdown};
 use flate2::bufread::MultiGzDecoder;
 use rumormill_node::store::text_file::TextReader;
@@ -12,9 +13,10 @@ use rumormill_node::util::lock;
 use rumormill_scenario::Speed;
 use rumormill_scenario::measure::LoadMeter;
 use rumormill_scenario::recording::{Player, Reader, RecordingError, destination, shiviz};
-use rumormill_scenario::state::model::UserCommand;
-use rumormill_scenario::state::{Format, Record, RunEvent};
-use rumormill_scenario::values::format::plural;
+use rumormill_scenario::report::replay_summary;
+use rumormill_scenario::state::model::{Snapshot, UserCommand};
+use rumormill_scenario::state::{Format, Record, RunEvent, RunState};
+use rumormill_scenario::values::format::{format_duration, plural};
 use std::fs::File;
 use std::io::{self, BufRead, BufReader, BufWriter, Read, Write};
 use std::path::Path;
@@ -91,6 +93,9 @@ impl<'a> Replay<'a> {
         lines.introduce(&reader.run).map_err(output_error)?;
         let (started, at) = (Instant::now(), self.at);
         let (mut lost, mut complete) = (0, false);
+        // Only the summary needs the state, which takes longer to follow than the lines take to print.
+        let mut state = report::is_for_people(Some(format)).then(|| RunState::new(&reader.run));
+        let mut played = start;
         while !lines.is_closed
             && let Some(line) = reader.next().map_err(failed)?
         {
@@ -106,6 +111,10 @@ impl<'a> Replay<'a> {
             if shutdown.is_triggered() {
                 break;
             }
+            played = played.max(line.at());
+            if let Some(state) = &mut state {
+                state.update(&line);
+            }
             match &line {
                 Record::Control { control: RunEvent::Lost { count }, .. } => lost += count,
                 Record::Control { control: RunEvent::End, .. } => complete = true,
@@ -117,6 +126,13 @@ impl<'a> Replay<'a> {
             return Ok(Reason::OutputClosed);
         }
         lines.flush().map_err(output_error)?;
+        if let Some(state) = &mut state {
+            print_summary(&state.snapshot(played));
+        }
+        if complete && played.since(start) < at {
+            let length = format_duration(played.since(start));
+            write_stderr(format_args!("warning: the recording ends at {length}, so choose an earlier moment for --at"));
+        }
         if lost > 0 {
             write_stderr(format_args!("warning: {lost} events are missing because they arrived too fast to be recorded"));
         }
@@ -154,7 +170,7 @@ impl<'a> Replay<'a> {
             shutdown.trigger(Reason::DashboardFailed);
         }
         wait_for_threads(&ended);
-        report::print_summary(&lock(&slot), None, Some(self.file));
+        print_summary(&lock(&slot));
         played.map_err(failed)?;
         Ok(shutdown.reason().unwrap_or(Reason::Quit))
     }
@@ -187,6 +203,10 @@ fn unpack(path: &Path) -> Result<Option<NamedTempFile>, CliError> {
     Ok(Some(file))
 }
 
+fn print_summary(last: &Snapshot) {
+    write_stdout(&format!("\n{}\n", replay_summary(last)));
+}
+
 fn warn_of_unknown_events(reader: &Reader) {
     if reader.unknown_events > 0 {
         let events = plural(reader.unknown_events, "event", "events");
@@ -195,7 +215,12 @@ fn warn_of_unknown_events(reader: &Reader) {
 }
 
 fn recording_error(path: &Path, error: &RecordingError) -> CliError {
-    let message = format!("FILE {}: {error}", path.display());
+    let message = match error {
+        RecordingError::NotARecording | RecordingError::Io(_) if let Some(mixup) = mixup::explain(path, Wanted::Recording) => {
+            format!("FILE {}: {mixup}", path.display())
+        }
+        _ => format!("FILE {}: {error}", path.display()),
+    };
     if error.is_argument() { CliError::Usage(message) } else { CliError::Runtime(message) }
 }
 

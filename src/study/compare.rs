@@ -1,6 +1,7 @@
 //! Reports side by side: the mean of each figure, its change relative to the first column, and whether chance explains that.
 
 use crate::error::CliError;
+use crate::output::mixup::{self, Wanted};
 use crate::output::report::{seed_name, write_error};
 use crate::output::{self, align, write_stdout};
 use rumormill_node::proto::ProtocolValue;
@@ -52,9 +53,8 @@ impl Runs {
     }
 
     fn read_with(path: &Path, keep: fn(RunReport) -> RunReport) -> Result<Self, CliError> {
-        let invalid = |error: String| CliError::Usage(format!("REPORT: {}: {error}", path.display()));
-        let text = read_text(path, MAX_REPORT).map_err(|error| invalid(format!("cannot be read: {error}")))?;
-        let reports = from_json_with(&text, keep).map_err(|error| invalid(error.to_string()))?;
+        let text = read_text(path, MAX_REPORT).map_err(|error| invalid_report(path, format!("cannot be read: {error}")))?;
+        let reports = from_json_with(&text, keep).map_err(|error| invalid_report(path, error.to_string()))?;
         Ok(Self { name: sanitize(&path.file_stem().unwrap_or_default().to_string_lossy()), reports })
     }
 
@@ -78,6 +78,11 @@ impl Runs {
             _ => may_be_chance(&self.values(figure), &other.values(figure)),
         }
     }
+}
+
+fn invalid_report(path: &Path, error: String) -> CliError {
+    let reason = mixup::explain(path, Wanted::Report).unwrap_or(error);
+    CliError::Usage(format!("REPORT: {}: {reason}", path.display()))
 }
 
 /// Prints the table of the reports in these files, and writes a page with their charts.

@@ -415,7 +415,10 @@ impl Study {
             if keys.is_empty() { "no key".to_owned() } else { keys.join(", ") }
         };
         if !found.iter().any(|column| column == HASH) {
-            return "this file exists, and has no results of a sweep".to_owned();
+            return "this file exists, and has no results of a sweep, whose first line names the columns".to_owned();
+        }
+        if found.get(keys_of(found).len() + 1).is_none_or(|column| column != HASH) {
+            return "it is a report of `rumormill cluster`, or its columns were rearranged".to_owned();
         }
         let (there, here) = (keys(found), keys(&self.columns));
         if there != here {

@@ -1,5 +1,6 @@
 //! The file with the results of a study: a header and a row for each run, to which every start of the study adds.
 
+use super::saved_numbers::SavedNumbers;
 use crate::error::CliError;
 use crate::output::file::unless_closed;
 use crate::output::report::write_error;
@@ -7,7 +8,6 @@ use crate::output::{self, write_stderr};
 use rumormill_node::store::text_file::TextReader;
 use rumormill_scenario::recording::destination::is_stream;
 use rumormill_scenario::report::{csv_line, text_cell};
-use std::borrow::Cow;
 use std::fs::{File, TryLockError};
 use std::io::{self, BufRead, BufReader, BufWriter, Cursor, ErrorKind, Read, Seek, SeekFrom, Write};
 use std::ops::Range;
@@ -44,13 +44,13 @@ impl Results {
         lock(&file, path)?;
         let (mut reader, mut found) = (BufReader::new(&file), Vec::new());
         reader.by_ref().take(LONGEST_HEADER).read_until(b'\n', &mut found).map_err(failed)?;
-        let has_decimal_commas = has_decimal_commas(reader);
-        if header.as_bytes().starts_with(&found) && !has_decimal_commas {
+        let has_foreign_numbers = saved_numbers(reader, b',', columns).is_foreign;
+        if header.as_bytes().starts_with(&found) && !has_foreign_numbers {
             // The program may have been killed while it wrote the header.
             let written =
                 file.rewind().and_then(|()| if found.len() < header.len() { file.write_all(header.as_bytes()) } else { Ok(()) });
             written.map_err(failed)?;
-        } else if found.strip_suffix(b"\r\n") != Some(header.trim_end().as_bytes()) || has_decimal_commas {
+        } else if found.strip_suffix(b"\r\n") != Some(header.trim_end().as_bytes()) || has_foreign_numbers {
             // Another program has saved it. New rows need the same form.
             file.rewind().map_err(failed)?;
             let line = first_lines(&file).and_then(|mut lines| lines.next().unwrap_or(Ok(String::new())));
@@ -62,9 +62,7 @@ impl Results {
             let Some(separator) = SEPARATORS.into_iter().find(fits) else {
                 return Err(foreign_file(path, &compare(&Splitter::new(b',').split(line.trim_end()))));
             };
-            let mut old = &file;
-            old.rewind().map_err(failed)?;
-            let converted = replace(path, |new| convert(old, separator, columns.len(), new));
+            let converted = replace(path, |new| convert(&file, separator, columns, new));
             file = converted.map_err(|error| match error.kind() {
                 ErrorKind::InvalidData => CliError::Usage(format!("--out {}: {error}", path.display())),
                 _ => failed(error),
@@ -206,16 +204,25 @@ fn names_separator(line: &str) -> bool {
 }
 
 /// Copies rows as this program writes them.
-fn convert(old: &File, separator: u8, columns: usize, new: &mut File) -> io::Result<()> {
-    let (mut new, mut splitter) = (BufWriter::new(new), Splitter::new(separator));
+fn convert(mut old: &File, separator: u8, columns: &[String], new: &mut File) -> io::Result<()> {
+    old.rewind()?;
+    let numbers = saved_numbers(BufReader::new(TextReader::new(old)?), separator, columns);
+    old.rewind()?;
+
+    let mut new = BufWriter::new(new);
+    let mut splitter = Splitter::new(separator);
     for (number, line) in (1..).zip(BufReader::new(TextReader::new(old)?).lines()) {
         let line = line?;
-        let cells = splitter.split_saved(&line, columns);
+        let mut cells = splitter.split_saved(&line, columns.len());
         if cells.iter().all(|cell| cell.trim().is_empty()) || names_separator(&line) {
             continue;
         }
-        check_length(number, cells.len(), columns).map_err(|error| io::Error::new(ErrorKind::InvalidData, error))?;
-        new.write_all(csv_line(cells.iter().map(|cell| text_cell(&with_point(cell)))).as_bytes())?;
+        check_length(number, cells.len(), columns.len()).map_err(|error| io::Error::new(ErrorKind::InvalidData, error))?;
+        for (column, cell) in cells.iter_mut().enumerate() {
+            let read = numbers.read(column, cell);
+            *cell = text_cell(&read.map_err(|error| io::Error::new(ErrorKind::InvalidData, format!("line {number}: {error}")))?);
+        }
+        new.write_all(csv_line(&cells).as_bytes())?;
     }
     new.flush()
 }
@@ -248,18 +255,18 @@ impl Splitter {
     }
 }
 
-/// Whether the first rows have numbers with a decimal comma, in quotation marks because commas separate the cells.
-fn has_decimal_commas(rows: impl BufRead) -> bool {
-    const SEARCHED: usize = 100;
-    let mut splitter = Splitter::new(b',');
-    let mut cells = rows.lines().map_while(Result::ok).take(SEARCHED).flat_map(|row| splitter.split(&row));
-    cells.any(|cell| with_point(&cell) != cell)
-}
-
-/// A number with a decimal comma gets a point. Other texts remain.
-fn with_point(cell: &str) -> Cow<'_, str> {
-    let number = cell.replacen(',', ".", 1);
-    if number.parse::<f64>().is_ok() { number.into() } else { cell.into() }
+/// Finds out how the numbers in these rows are written.
+fn saved_numbers(rows: impl BufRead, separator: u8, columns: &[String]) -> SavedNumbers<'_> {
+    let mut numbers = SavedNumbers::new(columns);
+    let mut splitter = Splitter::new(separator);
+    for row in rows.lines().map_while(Result::ok) {
+        // In joined files, the half of a row can stand before a header, and its cells are in the wrong columns.
+        let cells = splitter.split_saved(&row, columns.len());
+        if cells.len() == columns.len() {
+            numbers.learn(&cells);
+        }
+    }
+    numbers
 }
 
 fn check_length(line: usize, cells: usize, columns: usize) -> Result<(), String> {

@@ -3,6 +3,7 @@
 use super::compare::{self, Runs};
 use super::runs::{self, FinishedRun};
 use super::seed_list::Seeds;
+use super::seeds_summary;
 use crate::error::CliError;
 use crate::output::progress::replace_line;
 use crate::output::{report, write_stderr, write_stdout};
@@ -198,8 +199,10 @@ impl<'a> Results<'a> {
             if !self.is_json() {
                 write_stdout(&format!("\n{}", compare::side_by_side(std::slice::from_ref(&runs))));
             }
-            // In a long search, their lines have scrolled away.
-            if !self.failed_seeds.is_empty() && !self.is_json() {
+            if report::is_for_people(self.cluster.session.format) {
+                write_stdout(&format!("\n{}\n", seeds_summary::text(&runs.reports, count)));
+            } else if !self.failed_seeds.is_empty() && !self.is_json() {
+                // In a long search, their lines have scrolled away.
                 let seeds: Vec<_> = self.failed_seeds.iter().map(u64::to_string).collect();
                 write_stderr(format_args!("failed seeds: {}", seeds.join(",")));
             }

@@ -114,6 +114,10 @@ pub(super) fn read(study: &Study, results: &mut Results) -> Result<Summary, CliE
     let mut failures = Vec::new();
     let path = results.path().to_owned();
     results.read(|row| {
+        if study.version(row).is_empty() {
+            let label = row.iter().find(|cell| !cell.is_empty()).map_or("", String::as_str);
+            return Err(CliError::Usage(format!("--out {}: the row with {label:?} is not a run. Remove it", path.display())));
+        }
         let (first, this) = (version.get_or_insert_with(|| study.version(row).to_owned()), study.version(row));
         if first != this {
             return Err(foreign_file(&path, &format!("it has results of the versions {first} and {this} of the program")));

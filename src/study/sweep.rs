@@ -59,6 +59,10 @@ impl Sweep<'_> {
     pub(crate) fn run(&self, protocols: &Protocols, cancelled: &AtomicBool) -> Result<SweepEnd, CliError> {
         let study = self.study;
         self.page.map(check_page).transpose()?;
+        if ["json", "html"].iter().any(|other| self.out.extension().is_some_and(|extension| extension == *other)) {
+            let path = self.out.display();
+            write_stderr(format_args!("warning: --out {path}: the results are always CSV. For a page with charts, use --report"));
+        }
         let mut results = Results::open(self.out, &study.columns, |found| study.difference(found))?;
         let mut summary = summary::read(study, &mut results)?;
         if summary.others > 0 {
@@ -143,7 +147,7 @@ impl Sweep<'_> {
         let (settings, seeds) =
             (plural(study.settings.len(), "setting"), plural(study.len() / study.settings.len().max(1), "seed"));
         let continued = if before > 0 { format!("; {before} are in {path} already") } else { String::new() };
-        let part = if all < study.len() { format!("{all} of {} runs", study.len()) } else { format!("{all} runs") };
+        let part = if all < study.len() { format!("{all} of {} runs", study.len()) } else { plural(all, "run") };
         write_stderr(format_args!("{part}: {settings} with {seeds}, {threads} at a time{continued}"));
 
         let mut progress = Progress::new(before as u64, all as u64, LINE_INTERVAL, describe_progress);

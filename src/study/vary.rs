@@ -116,10 +116,19 @@ fn read_values(list: &str, keeps_spelling: bool) -> Result<Vec<String>, String> 
     for value in list.split(',').map(str::trim) {
         match Range::read(value) {
             Some(range) => values.extend(range.values()?),
+            None if !keeps_spelling && is_range_with_dash(value) => {
+                return Err(format!("write a range with two dots and a number of values, as in {}/4", value.replace('-', "..")));
+            }
             None => values.push(value.to_owned()),
         }
     }
     Ok(values)
+}
+
+/// `50ms-200ms`. Without units it can be a name, or a list of nodes.
+fn is_range_with_dash(value: &str) -> bool {
+    let Some((first, last)) = value.split_once('-') else { return false };
+    [first, last].iter().all(|end| quantity(end).is_some_and(|(unit, _)| !unit.is_empty()))
 }
 
 /// `1s..10s`, or `1s..10s/4` for four values.
@@ -229,6 +238,7 @@ mod tests {
             ("a=5..1", "the range 5..1 is empty"),
             ("a=50ms..200ms", "151 values: write how many of them you want, as in 50ms..200ms/4"),
             ("a=500ms..2s/4", "the same unit"),
+            ("a=50ms-200ms", "as in 50ms..200ms/4"),
             ("a=1..5/1", "choose 2 to"),
             ("a=1..5/99999999", "choose 2 to"),
         ] {

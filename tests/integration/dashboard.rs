@@ -224,7 +224,7 @@ fn terminal_does_not_stop_a_background_job() {
     // With `set -m`, as in an interactive shell, a job has its own process group. The shell of macOS ignores it as an argument.
     command.args(["-c", &format!("set -m; {PROGRAM} cluster hello --duration 2s & wait")]);
     let mut terminal = Terminal::start(command);
-    terminal.wait(TIMEOUT, "the result", |screen| screen.contains("with 3 nodes ran for 2s"));
+    terminal.wait(TIMEOUT, "the result", |screen| screen.contains("3 nodes ran for 2s"));
     terminal.end();
 }
 

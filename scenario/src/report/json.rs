@@ -8,7 +8,7 @@ use serde_json::value::RawValue;
 /// Why a text is no report.
 #[derive(Debug, thiserror::Error)]
 pub enum ReadError {
-    #[error("not a report: {0}")]
+    #[error("not a report as `rumormill cluster --report run.json` writes it: {0}")]
     Invalid(#[from] serde_json::Error),
     #[error("not a report of a run; `rumormill cluster --report` writes one")]
     NoRun,

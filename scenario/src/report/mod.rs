@@ -1,6 +1,6 @@
 //! The results of a run as text and as files.
 //!
-//! A [`Report`] refers to a run that has ended. It gives the text for a terminal, JUnit XML and the arrivals of all blocks, which need
+//! A [`Report`] refers to a run that has ended. It gives a summary for people, lines for scripts, JUnit XML and the arrivals of all blocks, which need
 //! exact times. Its [`RunReport`] has the results as plain data, which can be stored, read again and compared: JSON, the page with
 //! charts, the block tree for Graphviz and the CSV of several runs are written from that. Each format has its own file.
 
@@ -15,6 +15,7 @@ mod junit;
 mod load;
 mod runs_csv;
 mod sequence;
+mod summary;
 #[cfg(test)]
 mod tests;
 mod text;
@@ -37,6 +38,7 @@ pub use junit::{junit_of_suites, junit_suite_without_result};
 pub use load::load_limits;
 pub use runs_csv::{ABSENT_EVENTS, csv_cells, csv_line, text_cell, to_csv};
 pub use sequence::DiagramRow;
+pub use summary::replay_summary;
 pub use text::{NOTHING_CHECKED, format_build, format_expectation};
 pub use version::COMMIT;
 

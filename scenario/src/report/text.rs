@@ -1,9 +1,9 @@
-//! The report as text for a terminal.
+//! The report as lines of text, which scripts depend on.
 
 use super::collect::{arrival_times, configured_round_trip};
 use super::{COMMIT, Report, load_limits};
 use crate::catalogue::Measure;
-use crate::measure::{DoubleSpends, FeeBand, Histogram, Propagation, Scope, Traffic, ValueTotals};
+use crate::measure::{DoubleSpends, FeeBand, Histogram, Propagation, RunFacts, Scope, Traffic, ValueTotals};
 use crate::state::model::{ExpectationLine, Verdict};
 use crate::values::{format, format_duration};
 use rumormill_node::proto::ProtocolValue;
@@ -104,14 +104,8 @@ impl Report<'_> {
         if self.facts.published.created > 0 {
             let _ = writeln!(text, "published messages: {}", format_propagation(&self.facts.published));
         }
-        for (name, ValueTotals { nodes, distinct, min, mean, max, .. }, example) in self.facts.values.totals() {
-            let values = match (example, [min, mean, max].map(|number| number.map(ProtocolValue::from))) {
-                (None, _) => continue,
-                (Some(value), _) if distinct == 1 => self.facts.format_value(value),
-                (_, [Some(min), Some(mean), Some(max)]) => format!("mean {mean}, from {min} to {max}"),
-                _ => format!("{distinct} different ones"),
-            };
-            let _ = writeln!(text, "{name}: {values} ({})", format::plural(nodes as u64, "node", "nodes"));
+        for value in protocol_values(self.facts) {
+            let _ = writeln!(text, "{value}");
         }
         for limit in load_limits(self.preset, self.facts) {
             let _ = writeln!(text, "load not reached: {limit}");
@@ -170,6 +164,21 @@ impl Report<'_> {
         let compared: String = compared.iter().flatten().map(|text| format!("; {text}")).collect();
         format!("seed {}: {verdict}, {met} of {all} expectations met{pending}{skipped}{standing}{compared}", self.preset.seed)
     }
+}
+
+/// A line for each value that a protocol has set: `round: mean 4.5, from 4 to 5 (8 nodes)`.
+pub(super) fn protocol_values(facts: &RunFacts) -> Vec<String> {
+    let mut lines = Vec::new();
+    for (name, ValueTotals { nodes, distinct, min, mean, max, .. }, example) in facts.values.totals() {
+        let values = match (example, [min, mean, max].map(|number| number.map(ProtocolValue::from))) {
+            (None, _) => continue,
+            (Some(value), _) if distinct == 1 => facts.format_value(value),
+            (_, [Some(min), Some(mean), Some(max)]) => format!("mean {mean}, from {min} to {max}"),
+            _ => format!("{distinct} different ones"),
+        };
+        lines.push(format!("{name}: {values} ({})", format::plural(nodes as u64, "node", "nodes")));
+    }
+    lines
 }
 
 fn format_propagation(items: &Propagation) -> String {

@@ -61,11 +61,11 @@ pub(crate) fn run(settings: &ClusterSettings<'_>, preset: &Preset, shutdown: &Sh
 
     let result = cluster.serve(&plan, &site, shutdown);
 
-    let last_snapshot = cluster.stop();
+    cluster.stop();
     if settings.protocols.has_failed_to_start() {
         site.abandon();
     }
-    verdict::report(settings, &plan, &result, last_snapshot.as_deref(), shutdown)
+    verdict::report(settings, &plan, &result, shutdown)
 }
 
 /// The backend for one of several seeds, which has neither a data directory nor ports of its own.

@@ -16,7 +16,7 @@ use crate::shutdown::{Reason, Shutdown};
 use rumormill_scenario::preset::TimelineEntry;
 use rumormill_scenario::run::SavePreset;
 use rumormill_scenario::state::RunEvent;
-use rumormill_scenario::state::model::{Snapshot, UserCommand};
+use rumormill_scenario::state::model::UserCommand;
 use rumormill_scenario::{Backend, CommandRequest, ScenarioRunner, Speed, save_preset, supported_controls};
 use std::sync::Arc;
 use std::sync::mpsc::{Receiver, Sender, channel};
@@ -85,11 +85,10 @@ impl RunningCluster {
         if outcome.has_verdict {
             shutdown.trigger(Reason::TimeUp);
         }
-        RunResult { outcome, checker }
+        RunResult { outcome, checker, length: self.backend.elapsed() }
     }
 
-    /// Returns the last state that the dashboard has shown.
-    pub(super) fn stop(mut self) -> Option<Arc<Snapshot>> {
+    pub(super) fn stop(mut self) {
         // The runner has ended, so the server has nobody left to pass its calls to.
         if let Some(server) = self.rpc {
             server.stop();
@@ -97,7 +96,7 @@ impl RunningCluster {
         self.backend.stop();
 
         let end = self.session.info.start + self.backend.elapsed();
-        self.session.close(end)
+        self.session.close(end);
     }
 }
 

@@ -8,8 +8,9 @@ use crate::shutdown::{Reason, Shutdown};
 use rumormill_scenario::Outcome;
 use rumormill_scenario::measure::ExpectationChecker;
 use rumormill_scenario::report::Report;
-use rumormill_scenario::state::model::{Snapshot, Verdict};
+use rumormill_scenario::state::model::Verdict;
 use std::process::ExitCode;
+use std::time::Duration;
 
 /// The exit code of a run with `--duration` or `--seeds`, or of a study, that the user ended before its verdict, as shells use it for
 /// Ctrl-C.
@@ -19,28 +20,21 @@ pub(super) struct RunResult {
     pub outcome: Outcome,
     /// Has the facts that were measured.
     pub checker: ExpectationChecker,
+    /// How long the nodes ran. A dashboard stays open after the verdict.
+    pub length: Duration,
 }
 
 pub(super) fn report(
     settings: &ClusterSettings<'_>,
     plan: &ClusterPlan<'_>,
-    RunResult { outcome, checker }: &RunResult,
-    last_snapshot: Option<&Snapshot>,
+    RunResult { outcome, checker, length }: &RunResult,
     shutdown: &Shutdown,
 ) -> Result<ExitCode, CliError> {
     settings.protocols.check()?;
     let facts = checker.facts();
     let report = Report { preset: &plan.preset, plan: &plan.scenario, outcome, facts };
 
-    // Somebody who just quits a dashboard gets a verdict only if something is wrong.
-    let wants_verdict = settings.duration.is_some() || !plan.session.has_dashboard();
-    let has_protocol_failed = facts.verdicts.failures().next().is_some();
-    if wants_verdict || outcome.has_failed() || has_protocol_failed {
-        report::print(plan.session.format, &report);
-    }
-    if let Some(snapshot) = last_snapshot {
-        report::print_summary(snapshot, None, plan.session.record);
-    }
+    report::print(plan.session.format, &report, *length, plan.session.record);
 
     // The warnings of a protocol may be the cause of a failure, far up in the log.
     let has_failed = outcome.has_failed() || outcome.count(Verdict::Missed) > 0;

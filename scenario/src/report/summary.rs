@@ -1,0 +1,252 @@
+//! The end of a run in plain words, for a person at a terminal. Scripts get the lines of [`Report::text`], which must not change.
+
+use super::text::protocol_values;
+use super::{Figures, NOTHING_CHECKED, Report, RunReport, format_expectation};
+use crate::measure::Propagation;
+use crate::state::model::{ExpectationLine, Snapshot, Verdict};
+use crate::values::format::{bytes, coins, exact, format_duration, id_prefix, millis, plural};
+use rumormill_node::util::sanitize;
+use std::time::Duration;
+
+/// A run that ends this soon after its verdict has ended with it. Nodes on sockets take a moment to report their counters.
+const SAME_END: Duration = Duration::from_secs(1);
+
+/// With more nodes, a disagreement is counted instead of listed.
+const LISTED_NODES: u32 = 24;
+
+impl Report<'_> {
+    /// What happened, the main figures and the verdict, in several lines. `length` is how long the nodes ran, which on a dashboard
+    /// can be far beyond the verdict.
+    pub fn summary(&self, length: Duration) -> String {
+        let data = self.data();
+        let has_gone_on = length > self.outcome.elapsed + SAME_END;
+
+        let mut lines = vec![self.introduction(if has_gone_on { length } else { self.outcome.elapsed })];
+        match self.preset.measure_from {
+            Some(from) if from >= length => {
+                lines.push(format!("It ended during its warm-up of {}, before the measurements began.", format_duration(from)));
+            }
+            Some(from) => {
+                lines.push(format!("The figures leave out the first {}.", format_duration(from)));
+                lines.extend(self.figures(&data));
+            }
+            None => lines.extend(self.figures(&data)),
+        }
+
+        lines.push(String::new());
+        if has_gone_on {
+            lines.push(format!("The run was judged after {}, and went on from there.", format_duration(self.outcome.elapsed)));
+        }
+        if !self.is_chainless() && self.facts.verdicts.failures().next().is_none() {
+            lines.push(self.standing(if has_gone_on { "At that point" } else { "At the end" }));
+        }
+        lines.push(self.verdict());
+        lines.extend(unmet(&self.outcome.lines));
+        lines.extend(data.skipped_expectations.iter().map(|expectation| format!("  skipped: {expectation}")));
+        lines.join("\n")
+    }
+
+    fn introduction(&self, length: Duration) -> String {
+        let end = if self.facts.verdicts.failures().next().is_some() {
+            ", until its protocol failed"
+        } else if self.outcome.has_verdict {
+            ""
+        } else {
+            ", until it was stopped"
+        };
+        let nodes = plural(self.plan.count.into(), "node", "nodes");
+        let mut setting = format!("{}, seed {}", self.preset.engine.into_str(), self.preset.seed);
+        if let Some(hash) = self.outcome.trace_hash {
+            // Enough to see that a run has repeated another.
+            setting = format!("{setting}, trace {}", id_prefix(&hash.to_string()));
+        }
+        format!("{}: {nodes} ran for {}{end} ({setting}).", self.preset.title, format_duration(length))
+    }
+
+    fn figures(&self, data: &RunReport) -> Vec<String> {
+        let figures = &data.figures;
+        let mut lines = Vec::new();
+        if !self.is_chainless() {
+            lines.push(self.blocks(figures));
+            lines.extend(self.spread("block", &self.facts.blocks));
+        }
+        lines.extend(payments(figures));
+        lines.extend(data.load_limits.iter().map(|limit| format!("{limit}.")));
+
+        if let Some(count @ 1..) = figures.published.count {
+            lines.push(format!("{} published.", plural(count, "message was", "messages were")));
+            lines.extend(self.spread("message", &self.facts.published));
+        }
+        if let Some(nat) = figures.nat.filter(|nat| nat.punch_attempts > 0) {
+            let attempts = plural(nat.punch_attempts, "attempt", "attempts");
+            lines.push(format!("Hole punching succeeded in {} of {attempts}.", exact(nat.punch_successes)));
+        }
+        if let Some((count @ 1.., size)) = figures.messages_sent.zip(figures.bytes_sent) {
+            lines.push(format!("The nodes sent {} ({}).", plural(count, "message", "messages"), bytes(size)));
+        }
+
+        let values = protocol_values(self.facts);
+        if !values.is_empty() {
+            lines.push("The protocol's values at the end:".to_owned());
+            lines.extend(values.iter().map(|value| format!("  {value}")));
+        }
+        lines
+    }
+
+    fn blocks(&self, figures: &Figures) -> String {
+        let verb = if self.plan.mines { "mined" } else { "built" };
+        let count = figures.blocks.count.unwrap_or(0);
+        if count == 0 {
+            return format!("No blocks were {verb}.");
+        }
+
+        let blocks = plural(count, "block was", "blocks were");
+        match figures.stale {
+            Some(stale @ 1..) => format!("{blocks} {verb}, and {} ended up off the main chain.", exact(stale)),
+            _ => format!("{blocks} {verb}."),
+        }
+    }
+
+    /// The median times. Only the items that got that far were timed, so they are called typical only if that's most of them.
+    fn spread(&self, noun: &str, items: &Propagation) -> Option<String> {
+        let [half, _, all] = &items.times;
+        let to_all = millis(all.median()?);
+        let nodes = match (self.facts.has_adversaries(), self.facts.faults.is_empty()) {
+            (true, _) => "honest nodes",
+            (false, true) => "nodes",
+            (false, false) => "running nodes",
+        };
+
+        if all.count <= items.created / 2 {
+            let timed = exact(all.count);
+            return Some(format!("For the {timed} that could be timed, the median time to reach all the {nodes} was {to_all}."));
+        }
+        let to_half = millis(half.median()?);
+        Some(format!("A typical {noun} reached half the {nodes} in {to_half}, and all of them in {to_all} (medians)."))
+    }
+
+    fn standing(&self, moment: &str) -> String {
+        let tips = &self.outcome.tips;
+        let text = if self.plan.count > LISTED_NODES && tips.groups.len() > 1 {
+            format!("the nodes disagree: {}", tips.summary())
+        } else {
+            tips.to_string()
+        };
+        format!("{moment}, {text}.")
+    }
+
+    fn verdict(&self) -> String {
+        let lines = &self.outcome.lines;
+        if self.outcome.count(Verdict::Ungraded) > 0 && self.outcome.count(Verdict::Missed) == 0 {
+            return UNGRADED.to_owned();
+        }
+
+        match self.outcome.verdict() {
+            Verdict::Missed if self.outcome.count(Verdict::Missed) > 0 => format!("Failed: {}.", tally(lines, Verdict::Missed)),
+            Verdict::Missed if lines.is_empty() => "Failed: without expectations, the nodes must agree on a block.".to_owned(),
+            Verdict::Missed => "Failed: while an expectation is undecided, the nodes must agree on a block.".to_owned(),
+            Verdict::Met if self.has_checked_nothing() => format!("Passed, but {NOTHING_CHECKED}."),
+            Verdict::Met if lines.is_empty() => match self.facts.verdicts.compared_blocks() {
+                Some(compared) => format!("Passed, with no expectations to check ({compared})."),
+                None => "Passed, with no expectations to check.".to_owned(),
+            },
+            Verdict::Met if self.outcome.count(Verdict::Pending) > 0 => {
+                format!("Passed: {}, and none was missed.", tally(lines, Verdict::Met))
+            }
+            Verdict::Met => format!("Passed: {}.", tally(lines, Verdict::Met)),
+            _ if self.outcome.has_verdict => "No verdict: the run was too short to decide any expectation.".to_owned(),
+            _ if lines.is_empty() => "No verdict: the run wasn't judged.".to_owned(),
+            _ => format!("No verdict: when the run stopped, {}.", tally(lines, Verdict::Met)),
+        }
+    }
+}
+
+const UNGRADED: &str = "No verdict, because the run was changed by hand.";
+
+/// The same for a recording, as far as it has been played.
+pub fn replay_summary(last: &Snapshot) -> String {
+    let nodes = plural(last.nodes.len() as u64, "node", "nodes");
+    let mut lines =
+        vec![format!("{}: replayed {nodes} up to {}.", sanitize(&last.title), format_duration(last.clock.position()))];
+
+    // An adversary can have a higher chain that no other node accepts.
+    let honest = last.nodes.iter().filter(|node| node.adversary.is_none());
+    if let Some(height @ 1..) = honest.map(|node| node.height).max() {
+        let has_adversary = last.nodes.iter().any(|node| node.adversary.is_some());
+        let node = if has_adversary { "honest node" } else { "node" };
+        lines.push(format!("At that point, the longest chain of any {node} had {}.", plural(height, "block", "blocks")));
+    }
+    if let reorgs @ 1.. = last.totals.reorgs {
+        lines.push(format!("Nodes switched to another branch {} in all.", plural(reorgs, "time", "times")));
+    }
+
+    let expectations = &last.expectations;
+    let verdict = if count(expectations, Verdict::Missed) > 0 {
+        format!("Failed: {}.", tally(expectations, Verdict::Missed))
+    } else if count(expectations, Verdict::Ungraded) > 0 {
+        UNGRADED.to_owned()
+    } else if let Some(failure) = last.failures.first() {
+        format!("Failed: {}.", sanitize(&failure.text))
+    } else if expectations.is_empty() {
+        "No expectations were checked.".to_owned()
+    } else {
+        // A recording doesn't say whether the run was judged, and a protocol can still fail later.
+        format!("No failures: {}.", tally(expectations, Verdict::Met))
+    };
+    lines.extend([String::new(), verdict]);
+    lines.extend(unmet(expectations));
+    lines.join("\n")
+}
+
+fn payments(figures: &Figures) -> Vec<String> {
+    let mut lines = Vec::new();
+    if let Some((submitted @ 1.., on_chain)) = figures.transfers_submitted.zip(figures.transfers_on_chain) {
+        let payments = plural(submitted, "payment was", "payments were");
+        lines.push(format!("{payments} submitted, and {} reached the main chain.", exact(on_chain)));
+    }
+    if let Some([lowest, .., highest]) = figures.wait.as_ref().map(|wait| wait.by_fee.as_slice()) {
+        for band in [lowest, highest] {
+            let Some(median) = band.median_us else { continue };
+            let fees = format!("{} to {}", coins(band.min_fee), coins(band.max_fee));
+            let wait = millis(Duration::from_micros(median));
+            lines.push(format!("With a fee of {fees}, the median wait was {wait}, with {} still pending.", exact(band.waiting)));
+        }
+    }
+    if let Some(totals) = figures.double_spend {
+        let attempts = plural(totals.attempts, "double spend", "double spends");
+        lines.push(format!("{} of {attempts} succeeded.", exact(totals.successes)));
+    }
+    lines
+}
+
+fn count(lines: &[ExpectationLine], verdict: Verdict) -> usize {
+    lines.iter().filter(|line| line.verdict == verdict).count()
+}
+
+/// `2 of 5 expectations were missed`
+fn tally(lines: &[ExpectationLine], verdict: Verdict) -> String {
+    let word = verdict.into_str();
+    match (count(lines, verdict), lines.len()) {
+        (1, 1) => format!("the only expectation was {word}"),
+        (_, 1) => "the only expectation was undecided".to_owned(),
+        (2, 2) => format!("both expectations were {word}"),
+        (1, all) => format!("1 of {all} expectations was {word}"),
+        (some, all) if some == all => format!("all {all} expectations were {word}"),
+        (some, all) => format!("{some} of {all} expectations were {word}"),
+    }
+}
+
+/// A line for each expectation that wasn't met, the missed ones first.
+fn unmet(lines: &[ExpectationLine]) -> Vec<String> {
+    let mut texts = Vec::new();
+    for verdict in [Verdict::Missed, Verdict::Ungraded, Verdict::Pending] {
+        for line in lines.iter().filter(|line| line.verdict == verdict) {
+            let text = match verdict {
+                Verdict::Missed => format!("missed: {} ({})", line.text, line.measured),
+                _ => format_expectation(line),
+            };
+            texts.push(format!("  {}", sanitize(&text)));
+        }
+    }
+    texts
+}

@@ -1,0 +1,129 @@
+//! Recognizes the files that the program reads and writes, for when one is given in place of another.
+
+use super::guard::ENCRYPTED;
+use rumormill_node::store::text_file::TextReader;
+use rumormill_scenario::BUILT_IN;
+use rumormill_scenario::state::RunInfo;
+use rumormill_scenario::topology::formats::Network;
+use rumormill_scenario::values::shell;
+use std::fs::File;
+use std::io::Read;
+use std::path::Path;
+
+/// How much of a file is read to recognize it.
+const BEGINNING: u64 = 64 << 10;
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Content {
+    Recording,
+    Plot,
+    Wallet,
+    Key,
+    Sweep,
+    Preset,
+    Network,
+    JsonReport,
+    CsvReport,
+    Page,
+    PrintedEvents,
+}
+
+impl Content {
+    pub(super) fn of(path: &Path) -> Option<Self> {
+        let mut bytes = Vec::new();
+        // The beginning of a damaged file counts too.
+        let _ = TextReader::new(File::open(path).ok()?).ok()?.take(BEGINNING).read_to_end(&mut bytes);
+        let text = String::from_utf8_lossy(&bytes);
+        let mut lines = text.lines().map(str::trim).filter(|line| !line.is_empty() && !line.starts_with('#'));
+        let first = lines.clone().next().unwrap_or_default();
+        let columns: Vec<_> = first.split([',', ';', '\t']).map(|name| name.trim_matches('"')).collect();
+
+        Some(match first {
+            _ if bytes.starts_with(RunInfo::HEADER_START) => Self::Recording,
+            _ if first.starts_with("rumormill plot") => Self::Plot,
+            _ if first.starts_with(ENCRYPTED) => Self::Wallet,
+            _ if first.len() == 64 && first.bytes().all(|digit| digit.is_ascii_hexdigit()) => Self::Key,
+            _ if columns.windows(3).any(|names| names == ["version", "preset_hash", "preset"]) => Self::Sweep,
+            // The page of a study contains its preset.
+            _ if !first.starts_with('<') && lines.any(is_preset_line) => Self::Preset,
+            _ if Network::read(path).is_ok() => Self::Network,
+            "{" | "[" if text.contains("\"trace_hash\":") => Self::JsonReport,
+            _ if columns.starts_with(&["preset", "title", "seed"]) => Self::CsvReport,
+            _ if first.to_ascii_lowercase().starts_with("<!doctype html") => Self::Page,
+            _ if first.starts_with('{') && first.contains("\"event\":") => Self::PrintedEvents,
+            _ => return None,
+        })
+    }
+
+    /// Whether it is more than an output that a run can write again.
+    pub(super) const fn is_valuable(self) -> bool {
+        !matches!(self, Self::JsonReport | Self::CsvReport | Self::Page | Self::PrintedEvents)
+    }
+
+    pub(super) const fn name(self) -> &'static str {
+        match self {
+            Self::Recording => "a recording",
+            Self::Plot => "a plot",
+            Self::Wallet => "a wallet",
+            Self::Key => "a key or a wallet",
+            Self::Sweep => "the result of a sweep",
+            Self::Preset => "a preset",
+            Self::Network => "a network",
+            Self::JsonReport => "a JSON report",
+            Self::CsvReport => "a CSV report",
+            Self::Page => "a web page",
+            Self::PrintedEvents => "the output of --json",
+        }
+    }
+
+    /// How to look at it instead.
+    const fn advice(self) -> &'static str {
+        match self {
+            Self::Recording => "`rumormill replay` plays it. ",
+            Self::Sweep => "To see its table again, repeat the `rumormill sweep` command that wrote it. ",
+            Self::JsonReport => "`rumormill compare` prints its figures. ",
+            Self::Page => "A browser opens it. ",
+            _ => "",
+        }
+    }
+}
+
+fn is_preset_line(line: &str) -> bool {
+    line.split_once('=').is_some_and(|(key, _)| matches!(key.trim(), "title" | "topology"))
+}
+
+/// The file that a command needs.
+#[derive(Clone, Copy)]
+pub(crate) enum Wanted {
+    Recording,
+    Report,
+    Preset,
+}
+
+/// Says what a path names instead of the wanted file, and how to get that one. `None` if nothing better is known than the reader's error.
+pub(crate) fn explain(path: &Path, wanted: Wanted) -> Option<String> {
+    let (wanted, option, extension) = match wanted {
+        Wanted::Recording => (Content::Recording, "--record", "jsonl"),
+        Wanted::Report => (Content::JsonReport, "--report", "json"),
+        Wanted::Preset => (Content::Preset, "", "toml"),
+    };
+
+    let is_built_in = BUILT_IN.iter().any(|(name, _)| Path::new(name) == path);
+    let completed = path.with_added_extension(extension);
+    let found = if path.is_file() {
+        Content::of(path).filter(|found| *found != wanted)?
+    } else if !path.exists() && completed.is_file() {
+        return Some(format!("there is no such file. Did you mean {}?", completed.display()));
+    } else if is_built_in && wanted != Content::Preset {
+        Content::Preset
+    } else {
+        return None;
+    };
+
+    let preset = if found == Content::Preset { shell::quote(&path.to_string_lossy()).to_string() } else { "PRESET".to_owned() };
+    let remedy = match wanted {
+        Content::Preset => "`rumormill preset list` shows the built-in presets".to_owned(),
+        _ => format!("To get {}, run `rumormill cluster {preset} {option} run.{extension}`", wanted.name()),
+    };
+    Some(format!("this is {}, not {}. {}{remedy}", found.name(), wanted.name(), found.advice()))
+}

@@ -1,0 +1,202 @@
+//! Numbers as spreadsheets save them: with a decimal comma, or with separators between the thousands.
+//!
+//! `50,050` can mean 50.05 or 50050. Its column decides if only one of them fits there, and otherwise the file's other numbers do.
+
+use std::borrow::Cow;
+
+/// What separates thousands beside the point or the comma.
+const GROUPING: [char; 5] = [' ', '\u{a0}', '\u{202f}', '\'', '’'];
+
+/// Columns with strings, which stay as they are.
+const TEXTS: [&str; 9] = ["version", "preset_hash", "preset", "title", "set", "trace_hash", "standing", "failure", "drawn"];
+
+/// What a column contains.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Kind {
+    Text,
+    Whole,
+    /// From 0 to 1.
+    Share,
+    Any,
+}
+
+impl Kind {
+    fn of(name: &str, is_varied: bool) -> Self {
+        if is_varied || name.starts_with("values_") {
+            Self::Any
+        } else if TEXTS.contains(&name) {
+            Self::Text
+        } else if name.ends_with("_rate") || name.ends_with("_share") {
+            Self::Share
+        } else {
+            Self::Whole
+        }
+    }
+
+    fn fits(self, number: &str) -> bool {
+        let number: f64 = number.parse().unwrap_or(f64::NAN);
+        match self {
+            Self::Whole => number.fract() == 0.0,
+            Self::Share => number <= 1.0,
+            Self::Text | Self::Any => true,
+        }
+    }
+}
+
+/// What a cell can mean, with the numbers written as this program does.
+enum Reading {
+    Unchanged,
+    /// Its decimal mark is a point, and a comma separates the thousands.
+    Point(String),
+    /// The other way around.
+    Comma(String),
+    Either {
+        point: String,
+        comma: String,
+    },
+}
+
+impl Reading {
+    fn of(cell: &str, kind: Kind) -> Self {
+        if kind == Kind::Text || cell.bytes().all(|byte| byte.is_ascii_digit()) {
+            return Self::Unchanged;
+        }
+        match (plain(cell, '.', ','), plain(cell, ',', '.')) {
+            (None, None) => Self::Unchanged,
+            (Some(point), None) => Self::Point(point),
+            (None, Some(comma)) => Self::Comma(comma),
+            (Some(point), Some(comma)) => match (kind.fits(&point), kind.fits(&comma)) {
+                (true, false) => Self::Point(point),
+                (false, true) => Self::Comma(comma),
+                _ => Self::Either { point, comma },
+            },
+        }
+    }
+}
+
+/// The number in a cell, if it is one with this decimal mark and this separator.
+fn plain(cell: &str, mark: char, separator: char) -> Option<String> {
+    let (whole, fraction) = cell.split_once(mark).unwrap_or((cell, ""));
+    let groups: Vec<_> = whole.split(|c| c == separator || GROUPING.contains(&c)).collect();
+    let (first, others) = groups.split_first()?;
+    let first = first.trim_start_matches('-');
+    let is_grouped = (1..=3).contains(&first.len())
+        && !first.starts_with('0')
+        && others.iter().all(|group| group.len() == 3 && group.bytes().all(|byte| byte.is_ascii_digit()));
+    if !others.is_empty() && !is_grouped {
+        return None;
+    }
+
+    let mut number = groups.concat();
+    if cell.contains(mark) {
+        number = format!("{number}.{fraction}");
+    }
+    number.parse::<f64>().is_ok().then_some(number)
+}
+
+/// How the numbers of one file are written.
+pub(super) struct SavedNumbers<'a> {
+    columns: &'a [String],
+    kinds: Vec<Kind>,
+    has_decimal_points: bool,
+    has_decimal_commas: bool,
+    /// Some number is not as this program writes it.
+    pub is_foreign: bool,
+}
+
+impl<'a> SavedNumbers<'a> {
+    pub(super) fn new(columns: &'a [String]) -> Self {
+        let varied = columns.iter().take_while(|name| *name != "version").count();
+        let kinds = columns.iter().enumerate().map(|(index, name)| Kind::of(name, index < varied)).collect();
+        Self { columns, kinds, has_decimal_points: false, has_decimal_commas: false, is_foreign: false }
+    }
+
+    /// Call it for every row before [`Self::read`].
+    pub(super) fn learn(&mut self, row: &[String]) {
+        for (cell, kind) in row.iter().zip(&self.kinds) {
+            match Reading::of(cell, *kind) {
+                Reading::Unchanged => {}
+                Reading::Point(number) => {
+                    self.has_decimal_points = true;
+                    self.is_foreign |= number != *cell;
+                }
+                Reading::Comma(_) => {
+                    self.has_decimal_commas = true;
+                    self.is_foreign = true;
+                }
+                Reading::Either { point, comma } => self.is_foreign |= point != *cell || (*kind == Kind::Whole && comma != *cell),
+            }
+        }
+    }
+
+    /// A cell as this program writes it. Fails if it can mean two numbers.
+    pub(super) fn read<'c>(&self, column: usize, cell: &'c str) -> Result<Cow<'c, str>, String> {
+        let kind = self.kinds[column];
+        let number = match Reading::of(cell, kind) {
+            Reading::Unchanged => return Ok(cell.into()),
+            Reading::Point(number) | Reading::Comma(number) => number,
+            Reading::Either { point, comma } => match (self.has_decimal_points, self.has_decimal_commas) {
+                _ if point == comma => point,
+                (true, false) => point,
+                (false, true) => comma,
+                // This is how the program has written it.
+                (false, false) if point == cell && kind != Kind::Whole => point,
+                _ => {
+                    return Err(format!(
+                        "{cell:?} in the column {} can mean {point} or {comma}. Save the file with decimal points, and without \
+                         separators between the thousands",
+                        self.columns[column]
+                    ));
+                }
+            },
+        };
+
+        // A seed is compared as an integer.
+        match number.split_once('.') {
+            Some((whole, fraction)) if kind == Kind::Whole && fraction.bytes().all(|digit| digit == b'0') => {
+                Ok(whole.to_owned().into())
+            }
+            _ => Ok(number.into()),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// The cells of a row, with `|` between them.
+    fn read(row: &str) -> Result<String, String> {
+        let columns = ["version", "title", "blocks_p95_us", "stale_rate", "values_x_mean"].map(str::to_owned);
+        let row: Vec<_> = format!("0.1.4|{row}").split('|').map(str::to_owned).collect();
+        let mut numbers = SavedNumbers::new(&columns);
+        numbers.learn(&row);
+        let cells: Result<Vec<_>, _> = row.iter().enumerate().map(|(column, cell)| numbers.read(column, cell)).collect();
+        Ok(cells?[1..].join("|"))
+    }
+
+    #[test]
+    fn column_or_other_numbers_decide_what_a_separator_means() {
+        for (saved, expected) in [
+            ("1,5|50,050||", "1,5|50050||"),
+            ("|50.050||", "|50050||"),
+            ("|1\u{a0}250\u{a0}050||-1'234.5", "|1250050||-1234.5"),
+            ("|50,050||1,234", "|50050||1234"),
+            ("|50.050||1,234", "|50050||1.234"),
+            ("|6,000|0,040|1.234", "|6|0.040|1234"),
+            ("|6,000|0.04|1.234", "|6000|0.04|1.234"),
+            ("||1,000|1.234,5", "||1.000|1234.5"),
+            ("|6||1.234", "|6||1.234"),
+        ] {
+            assert_eq!(read(saved).as_deref(), Ok(expected), "{saved}");
+        }
+    }
+
+    #[test]
+    fn number_with_two_meanings_is_refused() {
+        for saved in ["|6,000||", "|6.000||", "|||1,234", "|50,050|0,04|1,234"] {
+            let error = read(saved).unwrap_err();
+            assert!(error.contains("can mean") && error.contains("in the column"), "{saved}: {error}");
+        }
+    }
+}
