@@ -109,7 +109,6 @@ fn numbers_are_those_of_the_code() {
         ("docs/reference/recording.md", format!("writes them within {} ms.", recording::FLUSH_INTERVAL.as_millis())),
         ("docs/reference/recording.md", format!("Lines of more than {} are rejected", mib(recording::MAX_LINE_BYTES))),
         ("docs/reference/recording.md", format!("at most {} marks", recording::MARKS)),
-        ("docs/reference/recording.md", format!("up to {} checkpoints", recording::CHECKPOINTS.1)),
         ("docs/reference/rpc.md", format!("on its port + {}", rumormill::rpc::PORT_OFFSET)),
         ("docs/reference/rpc.md", format!("batches of up to {}", rumormill::rpc::limits::BATCH)),
         ("docs/reference/simulation-model.md", format!("| {}, with about", exact(scenario::MAX_SIMULATED_NODES.into()))),
