@@ -54,7 +54,7 @@ impl Reader<'_, '_> {
         if !unused.is_empty() {
             warn(
                 format!("the file has values that are not used: {}", unused.join(", ")),
-                "docs/reference/network-files.md lists the names",
+                "links can have latency, rtt, jitter, loss and bandwidth, and nodes name, region, lat, lon, hash_power, upload and download",
             );
         }
         file.warnings().iter().cloned().chain(missing_values(topology, file)).for_each(|(what, label)| warn(what, label));

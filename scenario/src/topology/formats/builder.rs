@@ -1,8 +1,9 @@
 //! Joins the nodes and links of a file to a network.
 
 use super::columns::{Column, Field, is_drawing};
+use super::near_matrix::is_total;
 use super::remarks::{Remarks, Unit};
-use super::values::{Numbers, Quantity, Signed, is_infinite, is_missing, without_numpy};
+use super::values::{Numbers, Quantity, Signed, Unclear, is_infinite, is_missing, without_numpy};
 use super::{Conditions, Link, Mistake, Network, Node, limits};
 use crate::limits::{MAX_BANDWIDTH, MAX_LINK_LATENCY, MAX_SIMULATED_NODES, MIN_BANDWIDTH, MIN_SEND_BANDWIDTH};
 use crate::values::decimal::Decimal;
@@ -163,6 +164,12 @@ impl Builder {
 
     /// Adds a link that is described at a position. `is_directed` says whether it is one direction, if the link itself does not.
     pub(super) fn link(&mut self, mut values: Values<'_>, is_directed: bool, at: usize) -> Result<(), Mistake> {
+        if let Some((_, source, _)) = &values.slots[Field::Source as usize]
+            && !values.has(Field::Target)
+            && is_total(source)
+        {
+            return Err(Mistake::new(at, format!("the row {source:?} is a total, not a link: remove it")));
+        }
         let mut end = |field, name| match values.text(field)? {
             Some((id, at)) => self.index(&id, at),
             None => Err(Mistake::new(at, format!("the {name} of a link is missing"))),
@@ -287,10 +294,14 @@ impl Builder {
 
     /// The network, if its parts fit together.
     pub(super) fn finish(mut self) -> Result<(Network, Remarks), Mistake> {
-        if let Some((at, text)) = std::mem::take(&mut self.numbers).unclear() {
+        if let Some(Unclear { at, text, is_probably_decimal }) = std::mem::take(&mut self.numbers).unclear() {
             let plain = text.replace([',', '.'], "");
             let decimal = text.replace(',', ".");
-            return Err(Mistake::new(at, format!("{text:?} can mean {plain} or {decimal}0: write one of these")));
+            if !is_probably_decimal {
+                return Err(Mistake::new(at, format!("{text:?} can mean {plain} or {decimal}0: write one of these")));
+            }
+            let what = format!("{text:?} is read as a number with three decimals, not as {plain}");
+            self.remarks.warnings.push((what, "write large numbers without a thousands separator"));
         }
         for (name, highest) in ["latency", "jitter"].into_iter().zip(self.without_unit) {
             if let Some(Highest { first_at: at, .. }) = highest.filter(|highest| highest.value > 0.0 && highest.value < 1.0) {

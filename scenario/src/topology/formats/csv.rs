@@ -55,7 +55,7 @@ pub(super) fn read(text: &str, mut builder: Builder) -> Result<Builder, Mistake>
         .comment(Some(b'#'))
         .from_reader(&text.as_bytes()[at..]);
     let (start, mut record, mut has_links) = (at, StringRecord::new(), false);
-    builder.numbers.has_decimal_commas = delimiter != b',';
+    builder.numbers.has_semicolons = delimiter == b';';
     let mut table: Option<Table> = None;
     while reader.read_record(&mut record).map_err(|error| Mistake::new(at, error.to_string()))? {
         let first = record_start(text, at);
@@ -119,6 +119,9 @@ fn first_header(text: &str) -> Result<(usize, u8), Mistake> {
             }
         }
         at += line.len();
+    }
+    if text.trim_start().starts_with(['{', '[']) {
+        return Err(Mistake::new(0, "the file seems to be JSON: save the network as CSV, GraphML or GML"));
     }
     let cause = "no line has the names of the columns: begin the file with a line such as source,target,latency_ms. A matrix must be \
                  square, with the same labels on its rows and columns";

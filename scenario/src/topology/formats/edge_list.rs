@@ -18,11 +18,34 @@ fn lines(text: &str) -> impl Iterator<Item = Line<'_>> {
     positions.filter(|(_, line)| !line.is_empty() && !line.starts_with(['#', '%'])).map(|(at, line)| {
         let (cells, attributes) = line.split_once('{').unwrap_or((line, ""));
         let cells = match [';', '\t', ','].into_iter().find(|delimiter| cells.contains(*delimiter)) {
+            Some(',') if has_commas_only_in_numbers(cells) => cells.split_whitespace().map(unquote).collect(),
             Some(delimiter) => cells.trim_end().split_terminator(delimiter).map(unquote).collect(),
             None => cells.split_whitespace().map(unquote).collect(),
         };
         Line { at, cells, attributes: attributes.trim_end_matches('}') }
     })
+}
+
+/// The parts of a text between its commas. A comma between two digits belongs to a number.
+fn split_outside_numbers(text: &str) -> Vec<&str> {
+    let mut parts = Vec::new();
+    let mut start = 0;
+    for (at, _) in text.match_indices(',') {
+        let is_in_number =
+            text[..at].ends_with(|c: char| c.is_ascii_digit()) && text[at + 1..].starts_with(|c: char| c.is_ascii_digit());
+        if !is_in_number {
+            parts.push(&text[start..at]);
+            start = at + 1;
+        }
+    }
+    parts.push(&text[start..]);
+    parts
+}
+
+/// Whether spaces separate the cells of a line with commas, as in `a b 50,050`.
+fn has_commas_only_in_numbers(line: &str) -> bool {
+    let words_before_comma = line.split(',').next().unwrap_or_default().split_whitespace().count();
+    words_before_comma > 2 && split_outside_numbers(line).len() == 1
 }
 
 fn unquote(text: &str) -> &str {
@@ -38,7 +61,7 @@ fn header(line: &Line<'_>) -> Option<Vec<Option<Column>>> {
 /// Whether a text begins as an edge list does. A header with unknown names must not become a link.
 pub(super) fn is_edge_list(text: &str) -> bool {
     let Some(first) = lines(text).next().filter(|first| first.cells.len() >= 2) else { return false };
-    let has_only_numbers = first.cells[2..].iter().all(|cell| is_missing(cell) || cell.parse::<f64>().is_ok());
+    let has_only_numbers = first.cells[2..].iter().all(|cell| is_missing(cell) || cell.replace(',', "").parse::<f64>().is_ok());
     let is_connected = || lines(text).skip(1).any(|line| line.cells.iter().take(2).any(|node| first.cells[..2].contains(node)));
     let has_numbered_nodes = first.cells[..2].iter().all(|node| node.parse::<u64>().is_ok()) && lines(text).nth(1).is_some();
     header(&first).is_some() || has_only_numbers && (has_numbered_nodes || is_connected())
@@ -60,7 +83,7 @@ pub(super) fn read(text: &str, mut builder: Builder) -> Result<Builder, Mistake>
         cells.into_iter().zip(&columns).filter_map(|(cell, column)| Some((cell, (*column)?))).for_each(|(cell, column)| {
             values.set(column, cell, at);
         });
-        for (name, value) in attributes.split(',').filter_map(|pair| pair.split_once(':')) {
+        for (name, value) in split_outside_numbers(attributes).into_iter().filter_map(|pair| pair.split_once(':')) {
             let name = unquote(name);
             let column = keys.iter().find(|(known, _)| *known == name).map(|(_, column)| *column).unwrap_or_else(|| {
                 let column = Column::of_links(name);

@@ -6,6 +6,7 @@
 use super::Mistake;
 use super::builder::{Builder, Values};
 use super::columns::{Column, Field, has_both_ends};
+use super::near_matrix::{ends_with_sum, is_total};
 use super::values::{is_infinite, is_missing};
 use crate::values::parse::split_unit;
 use csv::{ReaderBuilder, StringRecord, Trim};
@@ -14,9 +15,9 @@ use rumormill_node::small_set::SmallSet;
 /// The most columns that an edge list has a use for: two ends and four conditions.
 const EDGE_COLUMNS: usize = 6;
 
-struct Row {
-    at: usize,
-    cells: StringRecord,
+pub(super) struct Row {
+    pub at: usize,
+    pub cells: StringRecord,
 }
 
 pub(super) struct Matrix {
@@ -27,13 +28,21 @@ pub(super) struct Matrix {
     receivers: Vec<String>,
     /// The cell above the labels of the rows, which can name the unit.
     corner: String,
-    has_decimal_commas: bool,
+    has_semicolons: bool,
 }
 
 impl Matrix {
     pub(super) fn recognize(text: &str) -> Option<Self> {
         let (_, first) = lines(text).next()?;
-        let delimiter = [b';', b'\t', b'|', b','].into_iter().find(|delimiter| first.as_bytes().contains(delimiter));
+        match delimiter(first) {
+            // The commas may be those of numbers, as in `0 1,200 80`.
+            Some(b',') => Self::with_delimiter(text, Some(b',')).or_else(|| Self::with_delimiter(text, None)),
+            other => Self::with_delimiter(text, other),
+        }
+    }
+
+    fn with_delimiter(text: &str, delimiter: Option<u8>) -> Option<Self> {
+        let (_, first) = lines(text).next()?;
         // Labels and a trailing delimiter can each add a cell.
         let width = split(first, delimiter)?.len();
         let size = lines(text).take(width + 3).count();
@@ -73,7 +82,7 @@ impl Matrix {
         }
 
         let corner = if has_header && top.len() > count { top[0].to_owned() } else { String::new() };
-        let matrix = Self { rows, indent, senders, receivers, corner, has_decimal_commas: delimiter != Some(b',') };
+        let matrix = Self { rows, indent, senders, receivers, corner, has_semicolons: delimiter == Some(b';') };
         let names_ends = has_both_ends(&top.iter().map(Column::of_links).collect::<Vec<_>>());
         (has_header && indent == 1 || !names_ends && matrix.is_unambiguous()).then_some(matrix)
     }
@@ -105,8 +114,21 @@ impl Matrix {
         (has_fractions || has_shape) && words <= 1
     }
 
+    /// With both a row and a column of totals a matrix is still square, and they would become a node.
+    fn check_totals(&self) -> Result<(), Mistake> {
+        let last = self.rows.len() - 1;
+        let has_sums = (0..=last).all(|to| ends_with_sum(&(0..=last).map(|from| self.cell(from, to)).collect::<Vec<_>>()));
+        let label = &self.senders[last];
+        if last < 2 || !has_sums && !is_total(label) {
+            return Ok(());
+        }
+        let cause = format!("the last row and column of the matrix ({label:?}) are totals, not a node: remove them");
+        Err(Mistake::new(self.rows[last].at, cause))
+    }
+
     pub(super) fn read(&self, mut builder: Builder) -> Result<Builder, Mistake> {
-        builder.numbers.has_decimal_commas = self.has_decimal_commas;
+        self.check_totals()?;
+        builder.numbers.has_semicolons = self.has_semicolons;
         let corner = Column::of_links(&self.corner).or_else(|| Column::of_links(&format!("latency_{}", self.corner)));
         let (name, column) = match corner.filter(|column| column.field.quantity().is_some()) {
             Some(column) if !self.corner.is_empty() => (self.corner.as_str(), column),
@@ -135,15 +157,24 @@ impl Matrix {
 }
 
 /// The lines that are neither blank nor comments, with their positions.
-fn lines(text: &str) -> impl Iterator<Item = (usize, &str)> {
+pub(super) fn lines(text: &str) -> impl Iterator<Item = (usize, &str)> {
     let all = text.split_inclusive('\n').scan(0, |end, line| Some((std::mem::replace(end, *end + line.len()), line)));
-    all.filter(|(_, line)| {
-        !line.trim().trim_matches([',', ';']).is_empty() && !line.starts_with(['#', '%']) && !line.starts_with("sep=")
-    })
+    all.filter(|(_, line)| !line.trim().trim_matches([',', ';']).is_empty() && !is_comment(line) && !line.starts_with("sep="))
+}
+
+/// A row can start with one of a spreadsheet's errors, which look like comments.
+fn is_comment(line: &str) -> bool {
+    let errors = ["#N/A", "#DIV/0!", "#VALUE!", "#REF!", "#NUM!", "#NAME?"];
+    line.starts_with(['#', '%']) && !errors.iter().any(|error| line.starts_with(error))
+}
+
+/// What separates the cells of a line, unless spaces do.
+pub(super) fn delimiter(line: &str) -> Option<u8> {
+    [b';', b'\t', b'|', b','].into_iter().find(|delimiter| line.as_bytes().contains(delimiter))
 }
 
 /// Without a delimiter, spaces separate the cells.
-fn split(line: &str, delimiter: Option<u8>) -> Option<StringRecord> {
+pub(super) fn split(line: &str, delimiter: Option<u8>) -> Option<StringRecord> {
     let Some(delimiter) = delimiter else {
         return Some(line.split_whitespace().map(|cell| cell.trim_matches('"')).collect());
     };
@@ -156,7 +187,9 @@ fn is_header(top: &StringRecord, rows: usize) -> bool {
     let corner = usize::from(rows == top.len());
     let labels = || top.iter().skip(corner);
     let is_numbered = [0, 1].into_iter().any(|first| labels().zip(first..).all(|(label, number)| label.parse() == Ok(number)));
-    let has_ids = !is_value(&top[0]) && labels().all(|label| label.parse::<u64>().is_ok());
+    // A mistyped zero, such as `about 0`, must not turn the first row of latencies into ids.
+    let ends_with_number = top[0].split_whitespace().next_back().is_some_and(|word| word.chars().all(char::is_numeric));
+    let has_ids = !is_value(&top[0]) && !ends_with_number && labels().all(|label| label.parse::<u64>().is_ok());
     let has_room = rows > top.len() || rows == top.len() && number(&top[0]).is_none();
     has_room && (is_numbered || has_ids || !labels().all(is_value))
 }
@@ -167,15 +200,15 @@ fn spelled_as(label: &str, row_labels: &[String]) -> String {
     same.or_else(|| row_labels.iter().find(|known| known.eq_ignore_ascii_case(label))).map_or(label, String::as_str).to_owned()
 }
 
-fn number(cell: &str) -> Option<f64> {
+pub(super) fn number(cell: &str) -> Option<f64> {
     split_unit(cell).0.replace(',', ".").parse().ok()
 }
 
-fn is_value(cell: &str) -> bool {
+pub(super) fn is_value(cell: &str) -> bool {
     is_no_link(cell) || number(cell).is_some()
 }
 
 /// Programs write 0 or -1 for pairs that are not linked or were not measured.
-fn is_no_link(cell: &str) -> bool {
+pub(super) fn is_no_link(cell: &str) -> bool {
     is_missing(cell) || is_infinite(cell) || matches!(number(cell), Some(0.0 | -1.0))
 }

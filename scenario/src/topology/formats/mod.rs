@@ -2,6 +2,7 @@
 //! [`Network`], which can be written as GraphML and CSV.
 //!
 //! - `csv`, `edge_list`, `matrix`, `graphml`, `gml`: the formats, each read as nodes and links with named values
+//! - `near_matrix`: says what keeps a table from being a matrix
 //! - `columns`, `values`: which values have a meaning here, and their units
 //! - `builder`: joins nodes and links to a network, and checks it
 //! - `remarks`: what users have to know about that
@@ -14,6 +15,7 @@ mod edge_list;
 mod gml;
 mod graphml;
 mod matrix;
+mod near_matrix;
 mod remarks;
 mod values;
 mod write;
@@ -155,6 +157,7 @@ impl Network {
             start if start.starts_with('<') => graphml::read(text, builder),
             start if gml::is_gml(start) => gml::read(text, builder),
             _ if let Some(matrix) = matrix::Matrix::recognize(text) => matrix.read(builder),
+            _ if let Some(mistake) = near_matrix::find_mistake(text) => Err(mistake),
             _ if !csv::has_header(text) && edge_list::is_edge_list(text) => edge_list::read(text, builder),
             _ => csv::read(text, builder),
         };

@@ -440,6 +440,8 @@ fn square_matrix_is_a_network_with_any_labels() {
         (",12,80\n12,,71\n80,71,\n", "n0"),
         ("0.0e+00 1.2e+01 8.0e+01\n0 0 7.1e+01\n0 0 0\n", "n0"),
         (",0,1,2\n0,0,12,80\n1,12,0,71\n2,80,71,0\n", "0"),
+        ("#N/A,12.0,80\n12,#N/A,71\n80,71,#N/A\n", "n0"),
+        ("about 0,12,80\n12,0,71\n80,71,0\n", "n0"),
         ("0,1,2\n0,12,80\n12,0,71\n80,71,0\n", "0"),
         ("a,b,c\n0,12,80\n12,0,71\n80,71,0\n", "a"),
         ("0,12,80,\n12,0,71,\n,,,\n80,71,0,\n", "n0"),
@@ -492,4 +494,57 @@ fn column_of_units_applies_to_the_column_that_it_is_named_after() {
     let gml = |values| format!("graph [ edge [ source 0 target 1 LinkSpeed \"1\" LinkSpeedUnits \"G\" {values} ] ]");
     assert_eq!(parse(&gml("bandwidth 8")).links[0].there.bandwidth, Some(1_000_000));
     assert!(error(&gml("bandwidth 1000000000")).contains("Without a unit, it is in Mbit/s"));
+}
+
+#[test]
+fn mistake_in_a_matrix_is_named() {
+    let labeled = ",berlin,paris,tokyo\nberlin,0,23,242\nparis,23,0,236\ntokyo,242,236,0\n";
+    let with_column = ",a,b,c,Total\na,0,1,2,3\nb,1,0,4,5\nc,2,4,0,6\n";
+    let bare = "0 12 80\n12 0 71\n80 71 0\n";
+    for (text, expected) in [
+        (labeled.replace("\nparis", "\nparsi"), "file:3:1: the matrix has a row \"parsi\" and a column \"paris\""),
+        (format!("name{}", labeled.replace(",tokyo", ",tokio")), "a row \"tokyo\" and a column \"tokio\""),
+        ("ms,0,1,2\n0,0,12,80\n1,12,0,71\n3,80,71,0\n".to_owned(), "a row \"3\" and a column \"2\""),
+        (format!("Latencies in ms\n{labeled}"), "file:1:1: \"Latencies in ms\" is a title"),
+        (format!("Latencies,,,\nMay,,,\n{labeled}"), "file:1:1: \"Latencies\" is a title"),
+        (format!("My latencies\n{bare}"), "\"My latencies\" is a title"),
+        (format!("{labeled}Total,265,259,478\n"), "file:5:1: the row \"Total\" of the matrix is a total"),
+        (format!("{labeled}rome,1,2,3\n"), "the row \"rome\" of the matrix has no column"),
+        (with_column.to_owned(), "file:1:1: the column \"Total\" of the matrix is a total"),
+        (format!("{with_column}Total,3,5,6,\n"), "file:5:1: the last row and column of the matrix (\"Total\") are totals"),
+        (format!("{with_column}Total,3,5,6,14\n").replace("Total", "Summe"), "(\"Summe\") are totals"),
+        (format!("{bare}92 83 151\n"), "file:4:1: the matrix has 3 columns, so the row that starts with \"92\""),
+        ("0 12 80 92\n10 0 71 81\n80 71 0 151\n".to_owned(), "the column that starts with \"92\""),
+        (labeled.replace(",236\n", "\n"), "file:3:1: the row \"paris\" needs one value for each of the 3 columns, but has 2"),
+        (labeled.replace("paris", "berlin"), "file:3:1: the matrix has two rows \"berlin\""),
+        ("0,x,80,5\n12,0,71,5\n80,71,0,y\n5,5,5,0\n".to_owned(), "\"x\" in the matrix is not a number"),
+        ("source,target,latency\na,b,5\nTotal,,5\n".to_owned(), "file:3:1: the row \"Total\" is a total"),
+        ("{\"nodes\": []}".to_owned(), "seems to be JSON"),
+    ] {
+        let error = error(&text);
+        assert!(error.contains(expected), "{text}\n{error}");
+    }
+    // The last node is as far away as the sum of the other latencies.
+    assert_eq!(parse("0 1 1 2\n1 0 1 2\n1 1 0 2\n2 2 2 0\n").nodes.len(), 4);
+    assert_eq!(parse("0 1 0\n1 0 0\n1 2 0\n2 1 0\n").links.len(), 2);
+}
+
+#[test]
+fn thousands_separator_is_never_taken_for_a_decimal_mark_silently() {
+    for text in [
+        "source\ttarget\tbandwidth\na\tb\t50,050",
+        "source;target;bandwidth;latency\na;b;50,050;1.5",
+        "source;target;bandwidth_kbit_s\na;b;50,050\nb;c;1,200,000",
+        "source target bandwidth\na b 50,050\nb c 10",
+        "a b {'bandwidth': 50,050}\nb c {}",
+        "0 50,050 80\n50,050 0 71\n80 71 0",
+    ] {
+        assert!(error(text).contains("\"50,050\" can mean 50050 or 50.0500"), "{text}");
+    }
+    for number in ["50,050", "50.050"] {
+        let remarks = remarks(&format!("source;target;bandwidth\na;b;{number}"));
+        assert_eq!(remarks[1], format!("{number:?} is read as a number with three decimals, not as 50050"));
+    }
+    assert_eq!(remarks("source;target;bandwidth\na;b;50,050\nb;c;1,5").len(), 1);
+    assert_eq!(latencies(&parse("source target latency\na b 12,5")), [12.5; 2]);
 }

@@ -115,8 +115,8 @@ impl Signed {
 /// Reads the numbers of a file, and notices which decimal mark it has.
 #[derive(Debug, Default)]
 pub(super) struct Numbers {
-    /// The file separates its cells with something other than commas, so a comma is a decimal mark.
-    pub has_decimal_commas: bool,
+    /// The file separates its cells with semicolons, as spreadsheets do where a comma is the decimal mark.
+    pub has_semicolons: bool,
     /// The first number that certainly has a decimal comma, and the first with a decimal point.
     comma: Option<usize>,
     point: Option<usize>,
@@ -145,6 +145,9 @@ impl Numbers {
             Some(',') if points == 0 => note(text, ',', at, &mut self.comma, &mut self.unclear_comma),
             Some(',') => drop(self.comma.get_or_insert(at)),
             Some(_) => drop(self.point.get_or_insert(at)),
+            // A mark that occurs twice separates thousands, which leaves the other one for decimals.
+            None if commas > 1 => drop(self.point.get_or_insert(at)),
+            None if points > 1 => drop(self.comma.get_or_insert(at)),
             None => {}
         }
         let groups: Vec<_> = whole.split(|c: char| is_space(c) || matches!(c, '.' | ',')).collect();
@@ -153,10 +156,26 @@ impl Numbers {
     }
 
     /// A number that can mean two things, where the others do not tell which.
-    pub(super) fn unclear(self) -> Option<(usize, String)> {
-        let comma = self.unclear_comma.filter(|_| self.comma.is_none() && !self.has_decimal_commas);
-        comma.or_else(|| self.unclear_point.filter(|_| self.comma.is_some() && self.point.is_none()))
+    pub(super) fn unclear(self) -> Option<Unclear> {
+        let comma = self.unclear_comma;
+        let point = self.unclear_point;
+        let (number, is_probably_decimal) = match (self.comma, self.point) {
+            (Some(_), Some(_)) => return None,
+            (Some(_), None) => (point, false),
+            (None, None) if self.has_semicolons && comma.is_some() && point.is_some() => (point, false),
+            (None, None) if self.has_semicolons => (comma.or(point), true),
+            (None, _) => (comma, false),
+        };
+        number.map(|(at, text)| Unclear { at, text, is_probably_decimal })
     }
+}
+
+/// A number such as `50,050`.
+pub(super) struct Unclear {
+    pub at: usize,
+    pub text: String,
+    /// The file has semicolons, and no other number contradicts this reading.
+    pub is_probably_decimal: bool,
 }
 
 /// Notes whether a number with one mark shows that it is a decimal one.

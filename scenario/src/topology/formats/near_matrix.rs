@@ -1,0 +1,215 @@
+//! Tables that are meant as a matrix but aren't one, usually because of a title, a total or a misspelled label.
+//!
+//! Such a table would otherwise be read as an edge list, or get an error about a missing header.
+
+use super::Mistake;
+use super::columns::{Column, has_both_ends};
+use super::matrix::{Matrix, Row, delimiter, is_no_link, is_value, lines, number, split};
+use rumormill_node::small_set::SmallSet;
+
+/// Lines that may be above a matrix, and rows or columns that it may have too many.
+const EXTRA: usize = 3;
+
+/// The smallest matrix whose numbers can show that it isn't an edge list.
+const MIN_SIDE: usize = 3;
+
+/// Spreadsheets round their sums, so a total may be off by this fraction.
+const ROUNDING: f64 = 0.001;
+
+/// What keeps a text from being a matrix; `None` if it isn't meant as one.
+pub(super) fn find_mistake(text: &str) -> Option<Mistake> {
+    let (title_at, title) = lines(text).next()?;
+    for (skipped, (at, line)) in lines(text).take(EXTRA + 1).enumerate() {
+        let top = split(line, delimiter(line))?;
+        if has_both_ends(&top.iter().map(Column::of_links).collect::<Vec<_>>()) {
+            return None;
+        }
+
+        let mistake = rows_from(text, at).and_then(|rows| in_labels(&rows).or_else(|| in_shape(&rows)));
+        if skipped == 0 && mistake.is_some() {
+            return mistake;
+        }
+        if skipped > 0 && is_title(title) && (mistake.is_some() || Matrix::recognize(&text[at..]).is_some()) {
+            let title = title.trim().trim_matches([',', ';']);
+            let cause = format!("{} is a title above the matrix: remove this line, or start it with #", quoted(title));
+            return Some(Mistake::new(title_at, cause));
+        }
+    }
+    None
+}
+
+/// Whether spreadsheets or pandas give this label to a row that sums up the others.
+pub(super) fn is_total(label: &str) -> bool {
+    let words = ["total", "totals", "grand total", "sum", "all", "average", "avg", "mean"];
+    words.iter().any(|word| label.trim_end_matches(':').eq_ignore_ascii_case(word))
+}
+
+/// Whether the last of some cells is the sum of the others, and more than zero.
+pub(super) fn ends_with_sum(cells: &[&str]) -> bool {
+    let Some((last, others)) = cells.split_last() else { return false };
+    let sum: f64 = others.iter().filter_map(|cell| number(cell)).sum();
+    number(last).is_some_and(|total| (total - sum).abs() < sum * ROUNDING)
+}
+
+/// The rows from a position on, unless there are far more of them than the first has cells.
+fn rows_from(text: &str, start: usize) -> Option<Vec<Row>> {
+    let rest = &text[start..];
+    let (_, first) = lines(rest).next()?;
+    let delimiter = delimiter(first);
+    if lines(rest).nth(split(first, delimiter)?.len() + EXTRA).is_some() {
+        return None;
+    }
+
+    let mut rows = Vec::new();
+    for (at, line) in lines(rest) {
+        rows.push(Row { at: start + at, cells: split(line, delimiter)? });
+    }
+    Some(rows)
+}
+
+/// A line of an edge list has only numbers after its two ends, and at least one if it's as wide as a matrix.
+fn is_title(line: &str) -> bool {
+    let Some(cells) = split(line, delimiter(line)) else { return false };
+    let cells: Vec<_> = cells.iter().filter(|cell| !cell.is_empty()).collect();
+    let is_link = cells.len() > 2 && cells[2..].iter().all(|cell| is_value(cell));
+    !is_link && !cells.iter().all(|cell| is_value(cell))
+}
+
+/// The mistake in a table of numbers whose rows and columns mostly have the same labels.
+fn in_labels(rows: &[Row]) -> Option<Mistake> {
+    let (header, body) = rows.split_first()?;
+    if number(header.cells.get(0)?).is_some() || body.iter().filter(|row| has_numbers(row)).count() * 2 <= body.len() {
+        return None;
+    }
+
+    let row_labels: SmallSet<String> = body.iter().map(|row| row.cells[0].to_ascii_lowercase()).collect();
+    let corner = usize::from(!is_among(&row_labels, &header.cells[0]));
+    let columns: Vec<&str> = header.cells.iter().skip(corner).filter(|label| !label.is_empty()).collect();
+    let matching = columns.iter().filter(|label| is_among(&row_labels, label)).count();
+    // A number can match by chance.
+    let enough = if columns.iter().any(|label| is_value(label)) { 2 } else { 1 };
+    if columns.len() < 2 || matching < enough || matching * 2 < columns.len() {
+        return None;
+    }
+
+    let column_labels: SmallSet<String> = columns.iter().map(|label| label.to_ascii_lowercase()).collect();
+    let lone_row = body.iter().find(|row| !is_among(&column_labels, &row.cells[0]));
+    let lone_column = columns.iter().find(|label| !is_among(&row_labels, label));
+    match (lone_row, lone_column) {
+        (Some(row), Some(column)) if !is_total(&row.cells[0]) && !is_total(column) => {
+            let cause = format!(
+                "the matrix has a row {} and a column {}, which don't match: give a node the same label in both places",
+                quoted(&row.cells[0]),
+                quoted(column)
+            );
+            Some(Mistake::new(row.at, cause))
+        }
+        (_, Some(column)) if lone_row.is_none() || is_total(column) => Some(unmatched(header.at, column, "column", "row")),
+        (Some(row), _) => Some(unmatched(row.at, &row.cells[0], "row", "column")),
+        _ => in_labeled_rows(body, columns.len()),
+    }
+}
+
+/// Headers are often capitalized, so `labels` are in lower case.
+fn is_among(labels: &SmallSet<String>, label: &str) -> bool {
+    labels.contains(&label.to_ascii_lowercase())
+}
+
+/// Whether a row has a label and then mostly numbers.
+fn has_numbers(row: &Row) -> bool {
+    let values = row.cells.iter().skip(1).filter(|cell| is_value(cell)).count();
+    values >= 2 && values * 2 >= row.cells.len()
+}
+
+/// `own` and `other` are "row" and "column", in either order.
+fn unmatched(at: usize, label: &str, own: &str, other: &str) -> Mistake {
+    let fix = if is_total(label) {
+        "is a total, not a node: remove it".to_owned()
+    } else {
+        format!("has no {other} with the same label: add one, or remove the {own}")
+    };
+    Mistake::new(at, format!("the {own} {} of the matrix {fix}", quoted(label)))
+}
+
+fn in_labeled_rows(body: &[Row], columns: usize) -> Option<Mistake> {
+    let mut seen = SmallSet::new();
+    for row in body {
+        let label = quoted(&row.cells[0]);
+        if !seen.insert(&row.cells[0]) {
+            return Some(Mistake::new(row.at, format!("the matrix has two rows {label}: give each node its own label")));
+        }
+        let values = row.cells.len() - 1;
+        if values < columns || row.cells.iter().skip(1 + columns).any(|cell| !cell.is_empty()) {
+            let cause = format!(
+                "the row {label} needs one value for each of the {columns} columns, but has {values}: write 0 where there is no \
+                 link, and no commas in numbers"
+            );
+            return Some(Mistake::new(row.at, cause));
+        }
+    }
+    None
+}
+
+/// The mistake in a table whose numbers look like latencies. It may have labels on its rows or its columns.
+fn in_shape(rows: &[Row]) -> Option<Mistake> {
+    let header = rows.first().filter(|top| top.cells.len() >= MIN_SIDE && !top.cells.iter().any(is_value));
+    let body = &rows[usize::from(header.is_some())..];
+    let indent = usize::from(!body.iter().any(|row| row.cells.get(0).is_none_or(is_value)));
+    let table: Vec<Vec<&str>> = body.iter().map(|row| row.cells.iter().skip(indent).collect()).collect();
+    let width = table.first()?.len();
+    let side = width.min(table.len());
+    if side < MIN_SIDE || table[..side].iter().any(|row| row.len() != width) || !has_latencies(&table, side) {
+        return None;
+    }
+
+    if let Some(row) = body.get(side) {
+        let start = quoted(&row.cells[0]);
+        let cause = format!(
+            "the matrix has {side} columns, so the row that starts with {start} is one too many: remove it if it's a total"
+        );
+        return Some(Mistake::new(row.at, cause));
+    }
+    if width > side {
+        let start = quoted(header.and_then(|header| header.cells.iter().next_back()).unwrap_or(table[0][side]));
+        let cause = format!(
+            "the matrix has {side} rows, so the column that starts with {start} is one too many: remove it if it's a total"
+        );
+        return Some(Mistake::new(rows[0].at, cause));
+    }
+    body.iter().find_map(|row| {
+        let word = row.cells.iter().skip(indent).find(|cell| !is_value(cell))?;
+        Some(Mistake::new(row.at, format!("{} in the matrix is not a number: write a time such as 20 or 20ms", quoted(word))))
+    })
+}
+
+/// Whether the top left square has an empty diagonal and mostly numbers elsewhere. The smallest one can do so by chance, so it also
+/// has to be symmetric, or be followed by its sums.
+fn has_latencies(table: &[Vec<&str>], side: usize) -> bool {
+    let mut links = 0;
+    let mut is_symmetric = true;
+    for (from, row) in table[..side].iter().enumerate() {
+        for (to, cell) in row[..side].iter().enumerate() {
+            let is_link = is_value(cell) && !is_no_link(cell);
+            if is_link && from == to {
+                return false;
+            }
+            links += usize::from(is_link);
+            is_symmetric &= *cell == table[to][from];
+        }
+    }
+
+    links * 2 > side * (side - 1) && (side > MIN_SIDE || is_symmetric || has_totals(table, side))
+}
+
+/// Whether each row of the top left square, or each of its columns, is followed by its sum.
+fn has_totals(table: &[Vec<&str>], side: usize) -> bool {
+    if table[0].len() > side {
+        return table.iter().all(|row| ends_with_sum(row));
+    }
+    (0..side).all(|to| ends_with_sum(&table.iter().filter_map(|row| row.get(to).copied()).collect::<Vec<_>>()))
+}
+
+/// A text of the file, short enough for a message.
+fn quoted(text: &str) -> String {
+    format!("{:?}", text.chars().take(super::limits::NAME).collect::<String>())
+}
