@@ -38,10 +38,13 @@ pub const DEFAULT: &str = "ring-8";
 /// A line of TOML from `KEY=VALUE`, for [`Preset::find_with`]. Quotes around a text can be omitted.
 ///
 /// # Errors
-/// If there is no `=`.
+/// If there is no `=`, or the key has an index in brackets.
 pub fn preset_change(text: &str) -> Result<String, String> {
     let (key, value) = text.split_once('=').ok_or("write KEY=VALUE, as in relay.fan_out=5")?;
     let (key, value) = (key.trim(), value.trim());
+    if key.contains(']') && !key.starts_with('[') && !key.contains(['"', '\'']) {
+        return Err(format!("number an entry with a dot, as in {}", key.replace('[', ".").replace(']', "")));
+    }
     // As a string, the `False` of Python would be true for its program.
     let is_param = key.split('.').any(|part| part == "params");
     let value = if is_param && matches!(value, "True" | "False") { &value.to_lowercase() } else { value };

@@ -48,9 +48,12 @@ impl Diagnostic {
     }
 
     /// A syntax error in a text that begins at `start`.
-    pub(crate) fn syntax(error: &toml::de::Error, start: usize) -> Self {
+    pub(crate) fn syntax(error: &toml::de::Error, text: &str, start: usize) -> Self {
         let span = error.span().unwrap_or(0..0);
-        Self::new(start + span.start..start + span.end, "invalid TOML").label(error.message().replace('\n', "; "))
+        // A wrong escape is inside a string, which may have begun on an earlier line.
+        let stray = if error.message().contains("escape") { None } else { stray_character(text, span.start) };
+        let (span, label) = stray.unwrap_or_else(|| (span, error.message().replace('\n', "; ")));
+        Self::new(start + span.start..start + span.end, "invalid TOML").label(label)
     }
 
     /// Sets the text beside the caret.
@@ -97,6 +100,56 @@ impl Diagnostic {
         let note = if self.note.is_empty() { String::new() } else { format!("\n{margin} = {}", printable(&self.note)) };
         format!("{kind}: {what}\n{margin}--> {origin}:{number}:{column}\n{margin} |\n{source}\n{margin} | {marks}{note}")
     }
+}
+
+/// What word processors and web pages put in place of `"` and `'`.
+pub(crate) const TYPOGRAPHIC_QUOTES: [char; 8] = ['“', '”', '„', '‘', '’', '‚', '«', '»'];
+
+/// The bytes on each side of a syntax error that are searched for a stray character. A long line can have many errors.
+const SEARCHED: usize = 1_000;
+
+/// The first character that TOML only allows in strings and comments, on the line around a position, and what to do about it. The parser
+/// only says what it expected instead, which doesn't help if the two look alike.
+fn stray_character(text: &str, at: usize) -> Option<(Span, String)> {
+    let at = text.floor_char_boundary(at);
+    let from = text.floor_char_boundary(at.saturating_sub(SEARCHED));
+    let start = text[from..at].rfind('\n').map(|end| from + end + 1).or((from == 0).then_some(0))?;
+    let line = text[start..text.floor_char_boundary(at + SEARCHED)].lines().next()?;
+
+    let mut rest = line;
+    while let Some(character) = rest.chars().next() {
+        let position = start + line.len() - rest.len();
+        if let Some(advice) = advice_for(character) {
+            return Some((position..position + character.len_utf8(), advice));
+        }
+        if rest.starts_with("//") && !text[..position].ends_with(':') {
+            return Some((position..position + 2, "start a comment with #".to_owned()));
+        }
+
+        rest = &rest[character.len_utf8()..];
+        match character {
+            '#' => return None,
+            '"' | '\'' => {
+                // A string that doesn't end may have a typographic quote for its end.
+                let end = rest.find(character).map(|end| end + 1).or_else(|| rest.rfind(TYPOGRAPHIC_QUOTES))?;
+                rest = &rest[end..];
+            }
+            _ => {}
+        }
+    }
+    None
+}
+
+fn advice_for(character: char) -> Option<String> {
+    let (name, fix) = match character {
+        '\u{a0}' | '\u{202f}' => ("a no-break space", "replace it with a normal space"),
+        '\u{200b}'..='\u{200f}' | '\u{2060}' | '\u{feff}' | '\u{ad}' => ("an invisible character", "delete it"),
+        '–' | '—' | '−' => ("a typographic dash", "replace it with -"),
+        _ if TYPOGRAPHIC_QUOTES.contains(&character) => ("a typographic quote", "use straight quotes (\") instead"),
+        _ if character.is_whitespace() && !character.is_ascii() => ("a special space", "replace it with a normal space"),
+        _ => return None,
+    };
+    Some(format!("this is {name} (U+{:04X}): {fix}", u32::from(character)))
 }
 
 /// Mistakes of a file that are shown. More than these usually have the same cause.
@@ -154,7 +207,7 @@ impl Report {
         }
         let ends: Vec<usize> = source.match_indices('\n').map(|(at, _)| at).collect();
         let line = |at: usize| ends.partition_point(|end| *end < at);
-        let syntax: Vec<_> = errors.iter().map(|error| Diagnostic::syntax(error, 0)).collect();
+        let syntax: Vec<_> = errors.iter().map(|error| Diagnostic::syntax(error, source, 0)).collect();
         let broken: SmallSet<usize> = syntax.iter().map(|error| line(error.span.start)).collect();
         let others = self.0.get_mut();
         others.retain(|other| !other.may_follow && !broken.contains(&line(other.span.start)));

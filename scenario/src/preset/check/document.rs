@@ -2,10 +2,10 @@
 //! misspelled name is taken for the nearest one, and a wrong value is left out.
 
 use super::names::NodeNames;
-use crate::preset::format::schema::{Variant, is_free_table, keys, names};
+use crate::preset::format::schema::{Variant, is_free_table, keys, names, schema};
 use crate::preset::renamed::current_value;
 use crate::values::format::plural;
-use crate::values::toml_errors::{Diagnostic, Report, Span, describe, nearest, number, whole};
+use crate::values::toml_errors::{Diagnostic, Report, Span, TYPOGRAPHIC_QUOTES, describe, nearest, number, whole};
 use crate::values::units::Unit;
 use rumormill_node::shared_sort::SharedSort;
 use serde_json::{Map, Value, json};
@@ -13,6 +13,8 @@ use std::cell::Cell;
 use std::cmp::Reverse;
 use toml::Spanned;
 use toml::de::{DeTable, DeValue};
+
+const FAULT_EXAMPLE: &str = r#"fault = { kill = "n1", for = "20s" }"#;
 
 /// A value of the document, and where it is written.
 pub(crate) type SpannedValue<'i> = Spanned<DeValue<'i>>;
@@ -50,8 +52,15 @@ impl<'a> Checker<'a> {
             let (key_span, found) = (written.span(), written.get_ref().as_ref());
             let key = known.iter().copied().find(|key| *key == found).or_else(|| {
                 let what = format!("unknown key `{found}` in {path}");
-                self.report.add(Diagnostic::unknown(key_span.clone(), what, found, known.iter().copied()));
-                nearest(found, known.iter().copied()).filter(|meant| !table.contains_key(*meant))
+                let mut unknown = Diagnostic::unknown(key_span.clone(), what, found, known.iter().copied());
+                let meant = nearest(found, known.iter().copied());
+                if meant.is_none()
+                    && let Some(advice) = right_place(found, path, variants)
+                {
+                    unknown = unknown.label(advice);
+                }
+                self.report.add(unknown);
+                meant.filter(|meant| !table.contains_key(*meant))
             });
             entries.extend(key.map(|key| KeyValue { key, key_span, value }));
         }
@@ -187,14 +196,7 @@ impl<'a> Checker<'a> {
                 _ => format!("`{key}` is {}", describe(found)),
             };
             let diagnostic = Diagnostic::new(value.span(), what).label(format!("wanted: {}", wanted(schema)));
-            let comma = found.as_str().filter(|text| text.contains(',')).zip(Unit::of(schema));
-            let is_decimal =
-                comma.is_some_and(|(text, unit)| unit.parse(&DeValue::String(text.replace(',', ".").into())).is_some());
-            self.report.add(if is_decimal {
-                diagnostic.note("write decimals with a point, not with a comma")
-            } else {
-                diagnostic
-            });
+            self.report.add(diagnostic.note(advice(schema, &path, found).unwrap_or_default()));
         }
         converted
     }
@@ -228,6 +230,54 @@ impl<'a> Checker<'a> {
             _ => self.value(schema, key, "", item),
         }
     }
+}
+
+/// Where a key belongs that its table doesn't have: in a table inside that one, or at the top of the file.
+fn right_place(key: &str, path: &str, variants: &[Variant<'static>]) -> Option<String> {
+    if key == "duration" && path.contains("timeline") {
+        return Some(format!("`for` says how long a fault lasts, as in {FAULT_EXAMPLE}"));
+    }
+
+    let mut tables = Vec::new();
+    for (name, property) in variants.iter().flat_map(|variant| variant.properties()) {
+        let table = property.get("items").unwrap_or(property);
+        if keys(&Variant::all(table)).contains(&key) && !tables.contains(&name) {
+            tables.push(name);
+        }
+    }
+    if !tables.is_empty() {
+        return Some(format!("it belongs inside `{}`", tables.join("` or `")));
+    }
+
+    // TOML puts a key that follows a table into that table.
+    let is_top_level = schema()["properties"].get(key).is_some_and(|property| !wanted(property).contains("table"));
+    is_top_level.then(|| "a top-level key must come before the first [table]".to_owned())
+}
+
+/// How to correct a value that its schema doesn't allow, if the mistake is a common one.
+fn advice(schema: &Value, path: &str, found: &DeValue<'_>) -> Option<String> {
+    if found.is_table() && wanted(schema).ends_with("tables") {
+        return Some(format!("in a file, start each entry with [[{path}]], in double brackets"));
+    }
+    if path == "timeline.fault" {
+        return Some(format!("write it as in {FAULT_EXAMPLE}"));
+    }
+    if let inner @ [first, ..] = &keys(&Variant::all(schema))[..] {
+        return Some(format!("set one of its keys, as in `{path}.{first}`: {}", inner.join(", ")));
+    }
+
+    let text = found.as_str()?;
+    let with_point = DeValue::String(text.replace(',', ".").into());
+    let advice = if text.contains(',') && Unit::of(schema).is_some_and(|unit| unit.parse(&with_point).is_some()) {
+        "write decimals with a point, not with a comma"
+    } else if text.contains(TYPOGRAPHIC_QUOTES) {
+        "remove the typographic quotes"
+    } else if text.contains('=') && text.contains(',') && schema["type"] != "array" {
+        "to change several keys, give each its own --set"
+    } else {
+        return None;
+    };
+    Some(advice.to_owned())
 }
 
 /// A key that belongs to another variant.

@@ -83,7 +83,7 @@ impl<'t> Sources<'t> {
             let content = if errors.is_empty() {
                 Ok(shift_table(table, start))
             } else {
-                Err(errors.iter().map(|error| Diagnostic::syntax(error, start)).collect())
+                Err(errors.iter().map(|error| Diagnostic::syntax(error, text, start)).collect())
             };
             changes.push(Change { span: start..start + text.len(), content });
             start += text.len() + 1;

@@ -2,6 +2,7 @@
 
 use super::*;
 
+mod advice;
 mod blame;
 mod limits;
 mod story;
