@@ -1,4 +1,4 @@
-//! The measures. To add one, add its entry here, and describe it in `docs/reference/presets.md`.
+//! The measures. To add one, add its entry here, and describe it in `docs/reference/stage.md`.
 //!
 //! An entry is `Name: Unit { options } = formula;`. Notes and claims know it by its name in snake case. The unit is a variant of
 //! [`Unit`](super::Unit), and decides the type of the formula's result. The options are the fields of [`Entry`](super::Entry).

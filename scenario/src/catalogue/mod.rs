@@ -100,11 +100,11 @@ mod tests {
 
     #[test]
     fn every_measure_is_documented() {
-        let page = std::fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/reference/presets.md")).unwrap();
-        let (_, rest) = page.split_once("the values of the whole run:\n\n").unwrap();
+        let page = std::fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/reference/stage.md")).unwrap();
+        let (_, rest) = page.split_once("\n| Value | Meaning |\n").unwrap();
         let (table, _) = rest.split_once("\n\n").unwrap();
         for name in Measure::VARIANTS {
-            assert!(table.contains(&format!("`{name}`")), "docs/reference/presets.md does not describe the value {name}");
+            assert!(table.contains(&format!("`{name}`")), "docs/reference/stage.md does not describe the value {name}");
         }
     }
 }

@@ -34,15 +34,15 @@ pub enum Topology {
     Ring,
     /// All nodes are linked to n0.
     Star,
-    /// All nodes are linked to each other, or with a `degree` to the nearest ones on a circle.
+    /// Each node is linked to all others, or to its nearest neighbors on a circle.
     Mesh {
-        /// Links of each node. Default: to all others.
+        /// Links per node. Default: a full mesh.
         #[schemars(range(min = 1, max = MAX_CONNECTIONS))]
         degree: Option<u32>,
     },
     /// A tree with n0 as its root.
     Tree {
-        /// Maximum number of children of a node.
+        /// The most children per node.
         #[serde(default = "number::<2>")]
         #[schemars(range(min = 1, max = MAX_CONNECTIONS))]
         arity: u32,
@@ -55,13 +55,13 @@ pub enum Topology {
     },
     /// Random links.
     Random {
-        /// Maximum number of links of a node.
+        /// The most links per node.
         #[schemars(range(min = 1, max = MAX_CONNECTIONS))]
         degree: u32,
     },
     /// A circle in which some links lead to random nodes (Watts and Strogatz).
     SmallWorld {
-        /// Links of each node before some are rewired. An even number.
+        /// Links per node before rewiring. Must be even.
         #[schemars(range(min = 1, max = MAX_CONNECTIONS))]
         degree: u32,
         /// Links that lead to a random node.
@@ -76,12 +76,12 @@ pub enum Topology {
         #[schemars(range(min = 1, max = MAX_CONNECTIONS))]
         degree: u32,
     },
-    /// Regions of the world with the latencies between them. Each node is in one region.
+    /// Regions of the world, with realistic latencies.
     Regions {
         /// The regions.
         #[serde(rename = "region")]
         regions: Vec<Region>,
-        /// Maximum number of links of a node within its region.
+        /// The most links per node within its region.
         #[serde(default = "number::<4>")]
         #[schemars(range(min = 1, max = MAX_CONNECTIONS))]
         degree: u32,
@@ -90,32 +90,32 @@ pub enum Topology {
         #[serde(default = "number::<2>")]
         #[schemars(range(min = 1, max = MAX_CONNECTIONS))]
         bridges: u32,
-        /// Latencies between new regions, or in place of the known ones.
+        /// Adds or replaces latencies between regions.
         #[serde(default)]
         latency: Vec<RegionLatency>,
     },
-    /// Random links with a distribution of the number of links.
+    /// Random links with a given degree distribution.
     Degrees {
-        /// The numbers of links, and how many nodes have them.
+        /// Entries such as `{ degree = 2, share = "75%" }`.
         degrees: Vec<DegreeShare>,
     },
-    /// Only the links listed in `edges`. `kind` can be omitted.
+    /// Only the links that you list. You can omit `kind`.
     #[schemars(extend("required" = ["edges"]))]
     Edges {
         /// Pairs of nodes such as ["n0", "n1"].
         #[schemars(schema_with = "edge_list")]
         edges: Vec<(u32, u32)>,
     },
-    /// The nodes and links in a file, with their conditions. `kind` can be omitted.
+    /// The network in a file. You can omit `kind`.
     #[schemars(extend("required" = ["file"]))]
     File {
-        /// Path of a network in CSV, GraphML or GML, relative to the preset's file.
+        /// The path of a network file, relative to the preset.
         #[schemars(with = "String")]
         file: NetworkFile,
-        /// SHA-256 of the file, which reports contain. A preset whose file has another one runs with a warning.
+        /// The file's SHA-256, as in reports. You get a warning if it doesn't match.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         sha256: Option<String>,
-        /// A link without a latency gets this one for each kilometer between the coordinates of its nodes. Light in a fiber needs 5us.
+        /// Derives missing latencies from the nodes' coordinates. Light in a fiber takes 5us.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         #[schemars(schema_with = "duration", extend("maximum" = 0.001))]
         latency_per_km: Option<Duration>,
@@ -330,7 +330,7 @@ pub struct AdditionalLinks {
     pub from: Selection,
     /// Nodes on the other side.
     pub to: Selection,
-    /// Number of new links from each node in `from` to random ones in `to`. Default: to all of them.
+    /// Links each node in `from` to this many random ones in `to`. Default: all of them.
     #[serde(default)]
     #[schemars(range(min = 1, max = MAX_CONNECTIONS))]
     pub degree: Option<u32>,

@@ -19,7 +19,7 @@ pub struct LinkChange {
     /// Largest random addition to the delay.
     #[schemars(schema_with = "duration", extend("maximum" = MAX_LATENCY.as_secs()))]
     pub jitter: Option<Duration>,
-    /// Packets lost. TCP hides the loss: each one delays the stream by a retransmission timeout. Datagrams are really lost.
+    /// Packets that are lost. On a connection, each one causes a delay.
     #[schemars(schema_with = "share")]
     pub loss: Option<u32>,
     /// Bytes or bits per second. Default: unlimited.

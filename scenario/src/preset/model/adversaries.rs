@@ -22,7 +22,7 @@ pub enum AttackKind {
         #[schemars(schema_with = "duration", extend("minimum" = 0.001, "maximum" = MAX_LATENCY.as_secs()))]
         delay: Duration,
     },
-    /// Floods its peers with messages. Nodes accept 1,000 unrequested messages per second from a peer without a penalty.
+    /// Floods its peers with messages. By default, they tolerate 1,000 a second.
     Spam {
         /// Messages per second to each peer.
         #[schemars(range(min = 1, max = MAX_SPAM))]
@@ -32,32 +32,30 @@ pub enum AttackKind {
     InvalidBlocks,
     /// Relays transactions with forged signatures.
     InvalidTransactions,
-    /// Floods its peers with headers of low work.
+    /// Floods its peers with low-work headers.
     HeaderFlood,
-    /// Announces 30 valid headers with more work than the main chain every 10 s and never delivers their blocks.
+    /// Announces 30 valid headers that outweigh the main chain every 10 s, but never delivers the blocks.
     WithheldBodies,
-    /// Mines in secret and publishes late (selfish mining). Several nodes form a pool if they are linked to each other.
+    /// Mines in secret and publishes late. Linked nodes form a pool.
     SelfishMining {
-        /// Share of the honest miners that continue on the pool's block when two branches are equally long. Default: each continues on
-        /// the block that it got first.
+        /// The share of honest miners that build on the pool's block in a tie. By default, each picks the block it saw first.
         #[serde(default)]
         #[schemars(schema_with = "share")]
         followers: Option<u32>,
-        /// Who runs the nodes. Nodes collude if this and all other keys are the same. Default: one operator runs all of them.
+        /// Who runs the nodes. Different operators don't collude.
         operator: Option<String>,
-        /// The mining strategy: a table of states and actions. Default: that of Eyal and Sirer.
+        /// The action for each state. Default: Eyal and Sirer's strategy.
         #[serde(default, skip_serializing_if = "Vec::is_empty")]
         strategy: Vec<String>,
     },
-    /// Mines a block in secret in which it keeps some coins, and then pays them to a victim. After the victim's confirmations, it
-    /// publishes its branch as soon as that is longer, which takes the payment back.
+    /// Pays a victim, then takes the payment back with a secret branch.
     DoubleSpend {
         #[serde(flatten)]
         attempt: DoubleSpend,
         /// The number of attempts, one after the other. Default: no limit.
         #[schemars(range(min = 1))]
         attempts: Option<u32>,
-        /// The time between two attempts, in which the node is honest.
+        /// How long the node behaves between attempts.
         #[serde(default)]
         #[schemars(schema_with = "duration", extend("default" = "0s"))]
         pause: Duration,
@@ -68,12 +66,11 @@ pub enum AttackKind {
     StaleAnnouncer,
     /// Sends its frames one byte at a time.
     SlowLoris,
-    /// Tries to have honest peers banned: relays invalid data of others and claims work that it cannot prove.
+    /// Tries to get honest peers banned, by relaying invalid data and claiming work that it can't prove.
     BanBaiting,
-    /// Answers requests for addresses with other eclipse nodes only, and also announces them. Otherwise serves its peers well, except the one in
-    /// `starve`.
+    /// Advertises only other eclipse nodes, and can starve a victim.
     Eclipse {
-        /// Who runs the nodes. Nodes collude if this and all other keys are the same. Default: one operator runs all of them.
+        /// Who runs the nodes. Different operators don't collude.
         operator: Option<String>,
         /// A node that gets neither blocks nor transactions from them.
         #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -84,12 +81,12 @@ pub enum AttackKind {
         #[schemars(schema_with = "duration", extend("default" = "0s"))]
         starve_after: Duration,
     },
-    /// One of many identities of one operator: takes every slot it can get, announces the others and relays nothing.
+    /// Takes every connection slot it can, advertises the other Sybil nodes, and relays nothing.
     Sybil {
-        /// Who runs the nodes. Nodes collude if this and all other keys are the same. Default: one operator runs all of them.
+        /// Who runs the nodes. Different operators don't collude.
         operator: Option<String>,
     },
-    /// The node itself behaves, but its custom protocol may lie, so its tip and its final blocks needn't match those of the others.
+    /// Runs a custom protocol that may lie, so its tip and final blocks needn't match the others'.
     Liar,
 }
 

@@ -18,15 +18,15 @@ pub struct DoubleSpend {
     #[serde(default = "amount")]
     #[schemars(schema_with = "coins")]
     pub amount: u64,
-    /// The confirmations that the victim waits for. The block with the payment is the first.
+    /// How many confirmations the victim waits for.
     #[serde(default = "confirmations")]
     #[schemars(range(min = 1, max = MAX_RACE_BLOCKS))]
     pub confirmations: u32,
-    /// How long the attacker waits after the last confirmation, while the victim hands over the goods.
+    /// How long the attacker waits after the last confirmation.
     #[serde(default)]
     #[schemars(schema_with = "duration", extend("default" = "0s"))]
     pub wait: Duration,
-    /// The attacker gives up when its branch is this many blocks shorter than the public one.
+    /// The attacker gives up when it's this many blocks behind.
     #[serde(default = "give_up")]
     #[schemars(range(min = 1, max = MAX_RACE_BLOCKS))]
     pub give_up: u32,

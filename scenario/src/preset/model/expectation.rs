@@ -13,17 +13,17 @@ use std::time::Duration;
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(tag = "what", rename_all = "kebab-case")]
 pub enum What {
-    /// All running nodes have the same tip. "all" leaves out adversaries.
+    /// The running honest nodes have the same tip.
     SameTip,
-    /// The nodes have caught up with their peers, and are at most three blocks behind any other node that they can reach. "all" leaves out adversaries.
+    /// The nodes have caught up with their peers, and are within three blocks of every node they can reach.
     Synced,
     /// Every submitted payment is on the main chain.
     TransactionsMined,
     /// Height of each running node.
     Height,
-    /// Number of peers of each running node.
+    /// Each running node's number of peers.
     Connected,
-    /// Number of outbound connections of each running node to honest peers.
+    /// Each running node's outbound connections to honest peers.
     HonestOutbound,
     /// Bans by these nodes.
     Bans,
@@ -49,10 +49,9 @@ pub enum What {
     MainChainShare,
     /// Share of all mined blocks that are not on the main chain.
     StaleRate,
-    /// Payments of double spends that their victims saw confirmed and then lost.
+    /// Successful double spends.
     DoubleSpends,
-    /// Median time to the first confirmation of payments in the highest quarter of the fees that `[traffic]` sets. Those that still
-    /// wait count with their time so far.
+    /// Median wait for a block in the top quarter of the fee range. Pending payments count with their wait so far.
     HighFeeWait,
     /// The same for the lowest quarter.
     LowFeeWait,
@@ -62,22 +61,22 @@ pub enum What {
     MessagesPerBlock,
     /// Bytes sent for each block of the main chain.
     BytesPerBlock,
-    /// Resident memory of the process; with `--processes`, of all processes of the run.
+    /// Resident memory, summed over all processes of the run.
     Memory,
-    /// Number of events of one `kind`.
+    /// How often an event occurred.
     Events {
-        /// Name of the event in JSON lines.
+        /// The event's name in a recording, such as "reorg".
         #[schemars(extend("enum" = Event::NAMES))]
         kind: String,
     },
-    /// A custom protocol has set the value `name` on each running node, and equally.
+    /// A custom protocol has set the same value on every running node.
     SameValue {
-        /// Name of a value of a custom protocol.
+        /// The name of the protocol's value.
         name: String,
     },
-    /// The number that a custom protocol has set as `name` on each running node.
+    /// A number that a custom protocol has set on each running node.
     Value {
-        /// Name of a value of a custom protocol.
+        /// The name of the protocol's value.
         name: String,
     },
 }
@@ -174,11 +173,11 @@ pub struct Expectation {
     /// The nodes that are measured.
     #[serde(default)]
     pub nodes: Selection,
-    /// Evaluated once, at this time. Default: at the end of the run.
+    /// Checks once, at this time. Default: at the end of the run.
     #[serde(default)]
     #[schemars(schema_with = "duration", extend("minimum" = 0.001))]
     pub by: Option<Duration>,
-    /// Evaluated at every moment from this time to the end.
+    /// Checks continuously from this time on.
     #[serde(default)]
     #[schemars(schema_with = "duration")]
     pub from: Option<Duration>,

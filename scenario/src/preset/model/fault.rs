@@ -13,24 +13,24 @@ use std::time::Duration;
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum Fault {
-    /// The nodes stop working, but their connections stay open.
+    /// The nodes freeze, but their connections stay open.
     Pause(Selection),
-    /// The nodes end as with `kill -9`. Undone, they start again with their stored chains.
+    /// The nodes crash, as with `kill -9`. When the fault ends, they restart with their stored chains.
     Kill(Selection),
-    /// The nodes start again with their stored chains. Running nodes are killed first. Cannot be undone.
+    /// The nodes restart with their stored chains. Running ones are killed first.
     Restart(Selection),
-    /// Nodes that did not run from the start are started. Cannot be undone.
+    /// Starts nodes that haven't run yet.
     Join(Selection),
-    /// The nodes disconnect from their peers and stop. Undone, they start again.
+    /// The nodes disconnect and stop until the fault ends.
     Leave(Selection),
     /// The nodes cannot store anything.
     DiskFull(Selection),
-    /// The nodes stop, and are no longer a part of the run. Cannot be undone.
+    /// The nodes leave the cluster for good.
     Remove(Selection),
     /// A new node starts, without coins. Cannot be undone.
     #[serde(untagged)]
     Add {
-        /// A new node starts, without coins. It has the next free number, or that of a removed node. Cannot be undone.
+        /// Adds a node without coins. Use the next free number, or that of a removed node.
         #[serde(rename = "add")]
         #[schemars(schema_with = "node")]
         node: u32,
@@ -40,7 +40,7 @@ pub enum Fault {
     /// Two nodes get a link. Cannot be undone.
     #[serde(untagged)]
     Connect {
-        /// This node gets a link to another one. Cannot be undone.
+        /// Links this node to another.
         #[serde(rename = "link")]
         #[schemars(schema_with = "node")]
         from: u32,
@@ -51,7 +51,7 @@ pub enum Fault {
     /// The link between two nodes is removed. Cannot be undone.
     #[serde(untagged)]
     Unlink {
-        /// This node loses its link to another one. Cannot be undone.
+        /// Removes the link between this node and another.
         #[serde(rename = "unlink")]
         #[schemars(schema_with = "node")]
         from: u32,
@@ -62,7 +62,7 @@ pub enum Fault {
     /// A node mines at another speed. Cannot be undone.
     #[serde(untagged)]
     HashPower {
-        /// `node` gets this share of all hash power, while the others keep their speed. Only with proof of work; cannot be undone.
+        /// Gives `node` this share of all hash power. The others keep their hash rates. Needs proof of work.
         #[serde(rename = "hash_power")]
         #[schemars(schema_with = "share", extend("maximum" = f64::from(MAX_HASH_POWER) / 1e6))]
         share: u32,
@@ -91,14 +91,14 @@ pub enum Fault {
     /// A miner makes one attempt to spend coins twice.
     #[serde(untagged)]
     DoubleSpend {
-        /// This miner makes one attempt to spend coins twice, as the adversary "double-spend" does.
+        /// This miner attempts one double spend.
         #[serde(rename = "double_spend")]
         #[schemars(schema_with = "node")]
         attacker: u32,
         #[serde(flatten)]
         attempt: DoubleSpend,
     },
-    /// Links between nodes of different groups are cut. Nodes without a group form one more group.
+    /// Cuts the links between these groups. Any remaining nodes form one more group.
     #[serde(untagged)]
     Partition {
         #[serde(rename = "partition")]
@@ -107,7 +107,7 @@ pub enum Fault {
     /// A partition whose groups are drawn from the seed when it begins.
     #[serde(untagged)]
     RandomPartition {
-        /// A partition into this many groups, whose sizes and nodes are drawn anew each time.
+        /// Splits the network into this many random groups.
         #[serde(rename = "random_partition")]
         #[schemars(range(min = 2, max = MAX_SIMULATED_NODES))]
         groups: u32,
@@ -125,7 +125,7 @@ pub enum Fault {
     /// A node mines blocks at once.
     #[serde(untagged)]
     Mine {
-        /// `node` mines this many blocks at once, even if it doesn't mine otherwise. Only with proof of work.
+        /// `node` mines this many blocks at once, even if it isn't a miner. Needs proof of work.
         #[serde(rename = "mine")]
         #[schemars(range(min = 1, max = MAX_MINED_BLOCKS))]
         blocks: u32,

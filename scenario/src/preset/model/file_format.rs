@@ -39,28 +39,28 @@ pub struct Preset {
     /// What is valid but probably a mistake, each with its line and a caret.
     #[serde(skip)]
     pub warnings: Vec<String>,
-    /// Short title, shown in the title bar.
+    /// A short title for the dashboard.
     pub title: String,
-    /// What to look at, in a sentence or two. Shown when a run starts.
+    /// A sentence or two to show when the run starts.
     pub about: String,
-    /// A line that the dashboard shows during the whole run, with values such as `{stale}`.
+    /// A line that stays on the dashboard. It can include values such as `{stale}`.
     pub headline: Option<String>,
-    /// How many times faster than real time a simulation runs on the dashboard, unless `--speed` is given. Default: 1.
+    /// How many times faster than real time the dashboard plays a simulation. Default: 1.
     #[schemars(range(min = 0.01, max = 10_000.0))]
     pub speed: Option<f64>,
-    /// Seed of keys, nodes, links and traffic. In simulation the same seed gives the same run.
+    /// The seed for keys, links, traffic and every other random choice.
     pub seed: u64,
     /// What runs the nodes.
     #[serde(default)]
     pub engine: EngineKind,
-    /// How nodes on sockets secure their connections: "noise", "tls", "quic" or "plain". The simulation has no encryption.
+    /// How nodes on sockets secure their connections.
     #[serde(default)]
     pub transport: TransportKind,
-    /// Length of the run. Default: until it is stopped.
+    /// How long the run lasts. Default: until you stop it.
     #[serde(default)]
     #[schemars(schema_with = "duration", extend("minimum" = 1))]
     pub duration: Option<Duration>,
-    /// Measures count from this time on, so that the start of the run does not distort them. Default: from the start.
+    /// Leaves the warm-up before this time out of the metrics.
     #[serde(default)]
     #[schemars(schema_with = "duration")]
     pub measure_from: Option<Duration>,
@@ -125,7 +125,7 @@ pub struct Preset {
     /// The expectations of a built-in preset that its changes have left without any nodes or time to check.
     #[serde(skip)]
     pub skipped_expectations: Vec<String>,
-    /// The name of the custom protocol that the preset is for. It then refuses to run without a protocol.
+    /// The custom protocol that the preset is written for. The preset then won't run without one.
     pub needs_protocol: Option<String>,
     /// What its seed has drawn. The other fields have these values, so change the seed with [`Self::with_seed`].
     #[serde(skip)]
@@ -137,20 +137,20 @@ pub struct Preset {
 /// The nodes `n0` and following. Those of groups come last.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct Nodes {
-    /// Number of nodes outside groups: n0 and following.
+    /// The number of nodes, not counting groups.
     // While a preset is in use, the nodes of groups are included: see [`Nodes::expand`].
     #[serde(default)]
     #[schemars(range(max = MAX_SIMULATED_NODES))]
     pub count: u32,
-    /// Which nodes mine, and how. Default: no node mines.
+    /// Which nodes mine, and how. Default: none.
     pub mining: Option<Mining>,
-    /// Nodes that run from the start. The others are started by the timeline or manually.
+    /// The nodes that run from the start. The others can join later.
     #[serde(default)]
     #[schemars(extend("x-empty" = true))]
     pub starts: Selection,
     #[serde(flatten)]
     pub settings: Settings,
-    /// Named nodes with their own settings. They follow after the other nodes, in order.
+    /// Groups of nodes with their own settings.
     #[serde(default, rename = "group")]
     pub groups: Vec<Group>,
 }
@@ -220,36 +220,34 @@ impl Nodes {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default)]
 pub struct Settings {
-    /// Maximum number of inbound connections. Default: 32, or the number of links if that is higher.
+    /// The limit on inbound connections. Default: 32, or more if the topology needs them.
     #[schemars(range(max = MAX_CONNECTIONS))]
     pub max_inbound: Option<u32>,
-    /// Maximum number of outbound connections. Default: 8, or the number of links if that is higher.
+    /// The limit on outbound connections. Default: 8, or more if the topology needs them.
     #[schemars(range(max = MAX_CONNECTIONS))]
     pub max_outbound: Option<u32>,
-    /// Nodes exchange addresses of peers and connect to them. Default: false, nodes keep to the topology.
+    /// Nodes exchange addresses and connect to new peers. By default, they stick to the topology.
     pub peer_exchange: Option<bool>,
     /// Nodes find peers with Kademlia and connect to them. Default: false.
     pub kademlia: Option<bool>,
-    /// Intervals and timeouts: short ones for experiments ("lab", the default) or those of the Internet ("public").
+    /// Short intervals and timeouts for experiments (the default), or ones that suit the Internet.
     pub profile: Option<NetworkProfile>,
-    /// Number of networks (/16) that the addresses are spread over, in simulation. Default: all in one private network.
+    /// How many /16 networks the addresses are spread over. Simulation only. Default: one private network.
     #[schemars(range(min = 1, max = MAX_NETWORKS))]
     pub networks: Option<u32>,
     /// How these nodes join a long chain. Default: `sync.mode`.
     pub sync: Option<SyncMode>,
-    /// The most that each of these nodes sends to all peers together. Default: `relay.bandwidth`.
+    /// Each node's total upload rate. Default: `relay.bandwidth`.
     #[schemars(schema_with = "bandwidth_limit", extend("minimum" = MIN_SEND_BANDWIDTH))]
     pub bandwidth: Option<u64>,
-    /// The most that each of these nodes receives from all peers together. Only in simulation; default: unlimited.
+    /// Each node's total download rate. Simulation only. Default: unlimited.
     #[schemars(schema_with = "bandwidth_limit", extend("minimum" = MIN_SEND_BANDWIDTH))]
     pub download: Option<u64>,
-    /// Whether a node sends long messages to several peers at a time ("shared"), or one after the other ("sequential"). Only in
-    /// simulation; default: shared.
+    /// Whether a node sends long messages to several peers at once (the default) or in turn. Simulation only.
     pub uploads: Option<Uploads>,
-    /// Puts each node behind a NAT router, which refuses inbound connections. It preserves ports ("home"), or maps each connection
-    /// to a random port ("strict"). Only in simulation; default: none.
+    /// Puts each node behind a NAT router, which preserves ports ("home") or picks random ones ("strict"). Simulation only.
     pub nat: Option<Nat>,
-    /// Nodes behind routers connect to each other by hole punching, and other nodes introduce them. Default: true.
+    /// Nodes behind routers reach each other by hole punching. Default: true.
     pub hole_punching: Option<bool>,
 }
 
@@ -293,12 +291,12 @@ pub enum NetworkProfile {
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Group {
-    /// Name that selects the nodes of the group: letters, digits, - and _.
+    /// The name that selects the group.
     pub name: String,
     /// Number of nodes.
     #[schemars(range(min = 1, max = MAX_SIMULATED_NODES))]
     pub count: u32,
-    /// What the dashboard calls these nodes, in order. Default: n0 and following.
+    /// What the dashboard calls these nodes.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub names: Vec<String>,
     /// Index of the first node.
@@ -306,17 +304,17 @@ pub struct Group {
     pub first: u32,
     /// Whether these nodes mine. Default: as `nodes.mining` says.
     pub mining: Option<bool>,
-    /// Share of the hash power of all miners that these nodes have together. Default: each node has as much as any other.
+    /// The group's share of all hash power. By default, miners are equally strong.
     #[serde(default)]
     #[schemars(schema_with = "share")]
     pub hash_power: Option<u32>,
-    /// When they join. Default: they run from the start.
+    /// When they join. Default: at the start.
     #[serde(default)]
     #[schemars(schema_with = "duration")]
     pub joins: Option<Duration>,
     #[serde(flatten)]
     pub settings: Settings,
-    /// Parameters of custom protocols on these nodes. They replace those in `[params]` that have the same names.
+    /// Overrides `[params]` on these nodes.
     #[serde(default, skip_serializing_if = "Map::is_empty")]
     pub params: Map<String, Value>,
 }
@@ -332,16 +330,13 @@ pub struct Mining {
     /// Nodes that mine.
     #[schemars(extend("x-empty" = true))]
     pub nodes: Selection,
-    /// What seals a block: hashes ("work"), entries of a plot near a number that follows from the last block ("space"), or a lottery
-    /// by hash power without any work ("clock").
+    /// Proof of work, proof of space, or a lottery by hash power that takes no work.
     #[serde(default)]
     pub seal: Seal,
-    /// Target time between blocks, of all miners together. The difficulty follows from it.
+    /// The target time between blocks, which sets the difficulty.
     #[schemars(schema_with = "duration", extend("minimum" = MIN_BLOCK_TIME.as_secs_f64(), "maximum" = MAX_BLOCK_TIME.as_secs()))]
     pub block_time: Duration,
-    /// Hashes per second of each miner; with the seal "space" the entries of its plot, and with "clock" its weight. If a plot would
-    /// exceed 100000 entries, all are divided by the same number. Default: 2000 on
-    /// sockets, 50 in simulation.
+    /// Each miner's hash rate, plot size or lottery weight. Plots are scaled down to at most 100000 entries. Default: 2000 on sockets, 50 in simulation.
     #[serde(default)]
     #[schemars(range(min = 1, max = MAX_TRIES), extend("default" = null))]
     pub tries_per_second: u64,
@@ -369,26 +364,26 @@ impl From<Seal> for SealKind {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default)]
 pub struct Chain {
-    /// Number of blocks after genesis that are created before the run.
+    /// How many blocks exist before the run starts.
     #[schemars(range(max = MAX_PRELOADED_BLOCKS))]
     pub blocks: u32,
-    /// Nodes that have these blocks. The others start from genesis.
+    /// The nodes that start with these blocks.
     pub nodes: Selection,
-    /// All blocks have the difficulty that suits the block time and the hash power at the start.
+    /// Keeps the difficulty at its initial value.
     pub constant_difficulty: bool,
-    /// Maximum number of transactions in a block. Each takes 156 bytes.
+    /// How many transactions fit in a block. Each takes 156 bytes.
     #[schemars(range(min = 1, max = MAX_BLOCK_TRANSACTIONS))]
     pub max_transactions: u32,
-    /// New coins for the miner of a block.
+    /// The block reward, in coins.
     #[schemars(range(max = MAX_REWARD))]
     pub reward: u32,
-    /// Bytes that each block takes on links in addition to its own, as if it had more transactions. Only in simulation.
+    /// Extra bytes that each block takes on a link. Simulation only.
     #[schemars(schema_with = "size", extend("minimum" = 0, "maximum" = MAX_BLOCK_BYTES))]
     pub padding: Option<u64>,
-    /// How long each node takes to validate a block. Only in simulation; default: no time.
+    /// How long a node takes to validate a block. Simulation only.
     #[schemars(schema_with = "duration", extend("maximum" = MAX_LATENCY.as_secs()))]
     pub validation_time: Option<Duration>,
-    /// Additional kinds of blocks, with their own seal, block time, limit and reward.
+    /// Up to three more kinds of blocks.
     #[serde(rename = "stream")]
     #[schemars(length(max = MAX_STREAMS - 1))]
     pub streams: Vec<Stream>,
@@ -412,16 +407,16 @@ impl Default for Chain {
 /// A further stream of a chain.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Stream {
-    /// What seals its blocks.
+    /// The proof that its blocks need.
     #[serde(default)]
     pub seal: Seal,
-    /// Target time between its blocks, of all miners together.
+    /// The target time between its blocks.
     #[schemars(schema_with = "duration", extend("minimum" = MIN_BLOCK_TIME.as_secs_f64(), "maximum" = MAX_BLOCK_TIME.as_secs()))]
     pub block_time: Duration,
-    /// Maximum number of transactions in a block.
+    /// How many transactions fit in a block.
     #[schemars(range(max = MAX_BLOCK_TRANSACTIONS))]
     pub max_transactions: u32,
-    /// New coins for the miner of a block.
+    /// The block reward, in coins.
     #[schemars(range(max = MAX_REWARD))]
     pub reward: u32,
 }
@@ -429,18 +424,17 @@ pub struct Stream {
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(default)]
 pub struct Links {
-    /// Conditions of all links. Default: no delay and no limits.
+    /// A set of conditions to start from. Default: no delay and no limits.
     pub profile: Option<Profile>,
     /// Changes to the profile.
     #[serde(flatten)]
     pub change: LinkChange,
-    /// Variation of the latency between links: the standard deviation ("normal"), the largest difference ("uniform") or the mean
-    /// addition ("exponential"). A link keeps its latency during the run.
+    /// How much latency varies from link to link: the standard deviation ("normal"), largest difference ("uniform") or mean addition ("exponential").
     #[schemars(schema_with = "duration", extend("maximum" = MAX_LINK_LATENCY.as_secs()))]
     pub spread: Option<Duration>,
-    /// Distribution of the latencies.
+    /// The distribution for `spread`.
     pub distribution: Distribution,
-    /// Links with other conditions. If several entries match a link, they apply in order.
+    /// Exceptions for some links, applied in order.
     pub between: Vec<LinkRule>,
 }
 
@@ -497,7 +491,7 @@ pub struct LinkRule {
     /// Changes only what `from` sends to `to`.
     #[serde(default)]
     pub one_way: bool,
-    /// Profile in place of the one in `[links]`.
+    /// Replaces the profile in `[links]`.
     pub profile: Option<Profile>,
     /// Changes to the profile.
     #[serde(flatten)]

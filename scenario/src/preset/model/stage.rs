@@ -112,40 +112,40 @@ fn planned_sides(preset: &Preset) -> Vec<Vec<u32>> {
 #[serde(tag = "panel", rename_all = "kebab-case")]
 #[non_exhaustive]
 pub enum StagePanel {
-    /// The nodes and their links, with a box for each group. A large network shows the paths that the last block took.
+    /// The nodes and their links. A large network shows the paths that the last block took.
     Network,
-    /// The last blocks as cards, with the payments of named nodes. A fork and a dropped branch stay in sight.
+    /// The latest blocks as cards, with a row for each branch.
     Chain,
     /// Large numbers and bars.
     Figures {
         /// The title of the panel.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         title: Option<String>,
-        /// The figures, from top to bottom.
+        /// Up to four figures, from top to bottom.
         #[schemars(length(min = 1, max = 4))]
         show: Vec<StageFigure>,
     },
     /// A number over time.
     Curve {
-        /// The figure that the curve follows. It must be a single number.
+        /// The figure to plot. It must be a single number.
         figure: StageFigure,
-        /// A second number with the same unit, to compare it with.
+        /// A second figure with the same unit, for comparison.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         beside: Option<StageFigure>,
     },
     /// The pending payments by fee, and where the next block ends.
     Mempool,
-    /// The peers of the selected node, with their reputation and traffic, and its bans.
+    /// The selected node's peers and bans.
     Peers,
     /// The progress of the selected node's download.
     Download,
     /// The header of the last block, with its hash and its target.
     Block {
-        /// The part that stands out.
+        /// The field to highlight.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         mark: Option<BlockPart>,
     },
-    /// The messages between two nodes, with the latest one explained. A recording of the run contains them.
+    /// The messages between two nodes, with the latest one explained. Recordings include them.
     Conversation {
         /// The node on the left, whose view it is.
         #[schemars(schema_with = "node")]
@@ -156,17 +156,17 @@ pub enum StagePanel {
     },
     /// The first hole punch of the run, message by message.
     Punch {
-        /// The last part that is shown. Default: all of them.
+        /// The last part to show. Default: all of them.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         until: Option<PunchPhase>,
     },
-    /// The recent blocks of a chain with several streams, in a row for each stream.
+    /// The latest blocks, with a row for each stream.
     Streams,
     /// A copy of three blocks, in which you can change a payment and mine again.
     Tamper,
     /// A text that you can type, and its hash.
     Hash {
-        /// Tries one nonce after another behind the text, until the hash starts with this many zeros.
+        /// Appends a space and a nonce, and counts up until the hash starts with this many zeros.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         #[schemars(range(min = 1, max = 5))]
         zeros: Option<u8>,

@@ -16,7 +16,7 @@ pub struct TimelineEntry {
     /// Time since the start of the run.
     #[schemars(schema_with = "duration")]
     pub at: Duration,
-    /// The fault. Faults at the same time have an entry each.
+    /// The fault. For several at once, write an entry for each.
     pub fault: TimedFault,
 }
 
@@ -33,17 +33,17 @@ pub struct TimedFault {
 /// A fault that repeats at random times, each time on one node. The seed of the run determines times and nodes.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct RandomFault {
-    /// When it can occur first.
+    /// When the faults begin.
     #[serde(default)]
     #[schemars(schema_with = "duration", extend("default" = "0s"))]
     pub at: Duration,
     #[serde(flatten)]
     pub rate: FaultRate,
-    /// When it stops occurring. Default: at the end of the run.
+    /// When they stop. Default: at the end of the run.
     #[serde(default)]
     #[schemars(schema_with = "duration", extend("minimum" = 0.001))]
     pub until: Option<Duration>,
-    /// The fault. Each time, it hits one of its nodes; a change of links those of one node in `from`, and a partition all nodes.
+    /// The fault. It hits one of its nodes each time, or that node's links. A partition affects all nodes.
     pub fault: TimedFault,
 }
 
@@ -52,7 +52,7 @@ pub struct RandomFault {
 #[serde(untagged)]
 pub enum FaultRate {
     Every {
-        /// Mean time between two of these faults, whatever the number of nodes.
+        /// The mean time between faults, regardless of the number of nodes.
         #[schemars(schema_with = "duration", extend("minimum" = MIN_FAULT_INTERVAL.as_secs_f64()))]
         every: Duration,
     },
@@ -102,10 +102,10 @@ impl TimelineEntry {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default)]
 pub struct Scene {
-    /// Explains what happens now, and can name values such as `{height}`. The dashboard shows it until the next note.
+    /// Text to show until the next note. It can include values such as `{height}`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub note: Option<String>,
-    /// Pauses a simulation on the dashboard, until a key continues it.
+    /// Pauses a simulation until you press a key.
     #[serde(skip_serializing_if = "is_false")]
     pub pause: bool,
     /// The view to open on the dashboard, such as "chain".
@@ -115,18 +115,18 @@ pub struct Scene {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(schema_with = "node")]
     pub select: Option<u32>,
-    /// The panels of the stage from now on.
+    /// The panels to show from now on.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     #[schemars(length(max = 3))]
     pub stage: Vec<StagePanel>,
-    /// How many times faster than real time the dashboard plays from now on, unless `--speed` is given.
+    /// The playback speed from now on, unless `--speed` is given.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(with = "Option<f64>", range(min = 0.01, max = 10_000.0))]
     pub speed: Option<Speed>,
-    /// The panel that a small screen keeps from now on. Default with a new `stage`: its last panel.
+    /// The panel that a small screen keeps from now on.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub main_panel: Option<PanelKind>,
-    /// What the note claims, as in `["stale > 0"]`. Unless all of it holds, the story leaves its script instead.
+    /// Claims that must hold for the note to appear, such as `["stale > 0"]`.
     #[serde(rename = "if", skip_serializing_if = "Vec::is_empty")]
     pub claims: Vec<String>,
 }
@@ -165,10 +165,10 @@ pub(crate) enum TimelineItem {
     Random {
         #[serde(flatten)]
         fault: RandomFault,
-        /// If false, the entry is ignored. With `[draw]`, that turns a fault on for only some seeds.
+        /// Turns the entry on or off, which is useful with `[draw]`.
         #[serde(default = "is_enabled_by_default")]
         enabled: bool,
-        /// What `after` and `before` of other entries call this one.
+        /// A name for `after` and `before` to refer to.
         name: Option<String>,
         #[serde(flatten)]
         scene: Scene,
@@ -178,9 +178,9 @@ pub(crate) enum TimelineItem {
         /// Time since the start of the run.
         #[schemars(schema_with = "duration")]
         at: Duration,
-        /// The fault. Faults at the same time have an entry each.
+        /// The fault. For several at once, write an entry for each.
         fault: Option<TimedFault>,
-        /// What `after` and `before` of other entries call this one.
+        /// A name for `after` and `before` to refer to.
         name: Option<String>,
         #[serde(flatten)]
         scene: Scene,

@@ -13,16 +13,16 @@ use std::time::Duration;
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(default)]
 pub struct TrafficRate {
-    /// Payments per second to random nodes, of all nodes together.
+    /// Payments between random nodes, across the whole cluster.
     #[schemars(range(min = 0.0, max = MAX_TRANSACTIONS_PER_SECOND))]
     pub transactions_per_second: f64,
-    /// The lowest fee of a payment. Fees are spread evenly up to `max_fee`.
+    /// The lowest fee. Fees are spread evenly up to `max_fee`.
     #[schemars(schema_with = "coins")]
     pub min_fee: u64,
-    /// The highest fee. With other fees than the default ones, reports have the waiting time by fee.
+    /// The highest fee. If you change either fee, reports show waiting times by fee.
     #[schemars(schema_with = "coins")]
     pub max_fee: u64,
-    /// Messages that the nodes publish per second, all nodes together. Every node gets them.
+    /// Random messages published to every node, across the whole cluster.
     #[schemars(range(min = 0.0, max = PUBLISH_RATE))]
     pub messages_per_second: f64,
     /// Size of a published message.

@@ -14,30 +14,30 @@ use strum::IntoStaticStr;
 pub struct Trigger {
     /// What the entry waits for.
     pub when: When,
-    /// The nodes that `when` is about. For tips and heights, "all" leaves out adversaries.
+    /// The nodes to watch. For tips and heights, "all" leaves out adversaries.
     #[serde(default)]
     pub nodes: Selection,
-    /// For `when` about a payment: the nodes that pay.
+    /// Counts only payments from these nodes.
     #[serde(default)]
     pub payers: Selection,
-    /// The height, or the number of blocks, confirmations, points, links or payments, that `when` needs.
+    /// The event's threshold.
     #[serde(default = "one")]
     pub at_least: u64,
-    /// The `name` of another entry. Only what happens after that one counts. Default: all since the start of the run.
+    /// Waits for the entry with this name first.
     pub after: Option<String>,
-    /// The `name` of another entry. This one can occur only before that one. Default: until the end of the run.
+    /// Stops waiting once the entry with this name occurs.
     pub before: Option<String>,
-    /// The least time between the entry that `after` names, or the start of the run, and this one.
+    /// The minimum time since `after`, or since the start.
     #[serde(default)]
     #[schemars(schema_with = "duration", extend("default" = "0s"))]
     pub delay: Duration,
-    /// The entry occurs each time that `when` happens, and not only the first time.
+    /// Occurs every time the event happens.
     #[serde(default)]
     pub repeat: bool,
-    /// Makes the entry an alternative to the script. It occurs only if these claims hold, and the story then goes on from it.
+    /// Makes the entry an alternative, which takes over if these claims hold.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub what_if: Vec<String>,
-    /// What `after` and `before` of other entries call this one.
+    /// A name for `after` and `before` to refer to.
     pub name: Option<String>,
     /// The fault.
     pub fault: Option<TimedFault>,

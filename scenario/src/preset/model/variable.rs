@@ -3,7 +3,7 @@
 use crate::catalogue::{Measure, Unit};
 use strum::{EnumString, IntoStaticStr, VariantNames};
 
-/// What a note can name in braces, as in `{depth}`. `docs/reference/presets.md` describes them.
+/// What a note can name in braces, as in `{depth}`. `docs/reference/stage.md` describes them.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Variable {
     /// A value of the whole run, which every note can name.

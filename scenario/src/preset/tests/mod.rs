@@ -285,56 +285,101 @@ fn engine_rejects_too_many_nodes() {
     );
 }
 
+/// A value with more names than this gets "name" in the reference. The page explains them, or else an error lists them.
+const LISTED_NAMES: usize = 6;
+
+/// A row in the reference of a table.
+struct KeyRow {
+    key: &'static str,
+    property: &'static Value,
+    /// What its value can be. That may differ between variants.
+    kinds: Vec<String>,
+    /// The first variant with this key.
+    variant: &'static str,
+}
+
 /// The reference of a table: its variants, if they have names, and its keys. `described` has the rows of earlier tables, to which
 /// this one only refers.
 fn reference(table: &'static Value, described: &mut Vec<String>) -> String {
     let variants = Variant::all(table);
-    let (mut named, mut keys) = (String::new(), Vec::<(&str, &Value, Vec<String>, &str)>::new());
-    for variant in &variants {
-        let name = variant.tag().map_or("", |(_, name)| name);
-        let mut own = Vec::new();
-        for (key, property) in variant.properties().filter(|(_, property)| property.get("const").is_none()) {
-            let wanted = document::wanted(property);
-            // The examples are in the table of values.
-            let range = wanted.rsplit_once(", ").filter(|(_, range)| range.contains(" to ")).map_or("", |(_, range)| range);
-            let wanted = match wanted.split_once(" such as ") {
-                Some((kind, _)) => format!("{kind} {range}").trim_end().to_owned(),
-                None => wanted,
-            };
-            if !variants.iter().all(|other| other.property(key).is_some()) {
-                own.push(format!("`{key}`"));
-            }
-            match keys.iter_mut().find(|(known, first, ..)| *known == key && first["description"] == property["description"]) {
-                Some((_, _, all, _)) if all.contains(&wanted) => {}
-                Some((_, _, all, _)) => all.push(wanted),
-                None => keys.push((key, property, vec![wanted], name)),
-            }
-        }
-        if !name.is_empty() {
-            named.push_str(&format!("| `{name}` | {} | {} |\n", own.join(", "), description(variant.0)));
-        }
+    let rows = key_rows(&variants, std::ptr::eq(table, schema()));
+    let mut lines = Vec::new();
+    for KeyRow { key, property, kinds, variant } in &rows {
+        let is_ambiguous = rows.iter().filter(|other| other.key == *key).count() > 1;
+        let of = if is_ambiguous && !variant.is_empty() { format!(" (`{variant}`)") } else { String::new() };
+        let meaning = format!("{} {}", description(property), default_sentence(&variants, key, property));
+        lines.push(format!("| `{key}`{of} | {} | {} |\n", kinds.join(", "), meaning.trim_end()));
     }
-    let mut text = match variants[0].tag() {
-        Some((tag, _)) => format!("| `{tag}` | Own keys | Meaning |\n|---|---|---|\n{named}\n"),
-        None => String::new(),
-    };
-    text.push_str("| Key | Value | Default | Meaning |\n|---|---|---|---|\n");
-    let row = |(key, property, wanted, name): &(&str, &Value, Vec<String>, &str)| {
-        let is_ambiguous = keys.iter().filter(|(other, ..)| other == key).count() > 1;
-        let of = if is_ambiguous && !name.is_empty() { format!(" (`{name}`)") } else { String::new() };
-        let default = default_cell(&variants, key, property);
-        (format!("`{key}`"), format!("| `{key}`{of} | {} | {default} | {} |\n", wanted.join("; "), description(property)))
-    };
-    let rows: Vec<_> = keys.iter().map(row).collect();
-    let repeated: Vec<_> = rows.iter().filter(|(_, row)| described.contains(row)).map(|(key, _)| key.as_str()).collect();
+
     // A reference to one or two rows would save little.
-    let refers = repeated.len() > 2;
-    text.extend(rows.iter().map(|(_, row)| row.as_str()).filter(|row| !refers || !described.iter().any(|known| known == row)));
-    if refers {
-        text.push_str(&format!("\nThese keys are also accepted, and are described above: {}.\n", repeated.join(", ")));
+    let refers = lines.iter().filter(|line| described.contains(line)).count() > 2;
+    let mut text = variant_table(&variants) + "| Key | Value | Meaning |\n|---|---|---|\n";
+    let mut repeated = Vec::new();
+    for (row, line) in rows.iter().zip(&lines) {
+        if refers && described.contains(line) {
+            repeated.push(row.key);
+        } else {
+            text.push_str(line);
+        }
     }
-    described.extend(rows.into_iter().map(|(_, row)| row));
+    if refers {
+        text.push_str(&format!("\nYou can also set `{}`.\n", repeated.join("`, `")));
+    }
+    described.extend(lines);
     text
+}
+
+/// The names of the variants, each with the keys that set it apart from most others. Empty if they have no names.
+fn variant_table(variants: &[Variant<'static>]) -> String {
+    let Some((tag, _)) = variants[0].tag() else { return String::new() };
+    let mut text = format!("| `{tag}` | Meaning |\n|---|---|\n");
+    for variant in variants {
+        let name = variant.tag().map_or("", |(_, name)| name);
+        let mut own = super::format::schema::keys(&[*variant]);
+        own.retain(|key| variants.iter().filter(|other| other.property(key).is_some()).count() * 2 <= variants.len());
+        let own = if own.is_empty() { String::new() } else { format!(" Takes `{}`.", own.join("`, `")) };
+        text.push_str(&format!("| `{name}` | {}{own} |\n", description(variant.0)));
+    }
+    text + "\n"
+}
+
+/// The tables at the top level have sections of their own, so they get no rows.
+fn key_rows(variants: &[Variant<'static>], is_top_level: bool) -> Vec<KeyRow> {
+    let mut rows: Vec<KeyRow> = Vec::new();
+    for variant in variants {
+        for (key, property) in variant.properties() {
+            let kind = kind_of(property);
+            if property.get("const").is_some() || is_top_level && kind.contains("table") {
+                continue;
+            }
+            match rows.iter_mut().find(|row| row.key == key && row.property["description"] == property["description"]) {
+                Some(row) if row.kinds.contains(&kind) => {}
+                Some(row) => row.kinds.push(kind),
+                None => {
+                    let variant = variant.tag().map_or("", |(_, name)| name);
+                    rows.push(KeyRow { key, property, kinds: vec![kind], variant });
+                }
+            }
+        }
+    }
+    rows
+}
+
+/// What a value is, in a word. Its range and an example are left to the schema and to the error for a wrong one.
+fn kind_of(property: &Value) -> String {
+    match names(property) {
+        Some(names) if names.len() > LISTED_NAMES => return "name".to_owned(),
+        Some(names) => return format!("`{}`", names.join("`, `")),
+        None => {}
+    }
+    let wanted = document::wanted(property);
+    let kind = match property["type"].as_str() {
+        Some("boolean") => "boolean",
+        Some("array") if wanted.ends_with("tables") => "tables",
+        Some("array") => "array",
+        _ => wanted.trim_start_matches("an ").trim_start_matches("a ").split([' ', ',']).next().unwrap(),
+    };
+    kind.to_owned()
 }
 
 /// The description of a schema in one line, for a row of a table.
@@ -343,16 +388,17 @@ fn description(schema: &Value) -> String {
 }
 
 /// The default of a key, or when it is required.
-fn default_cell(variants: &[Variant<'_>], key: &str, property: &Value) -> String {
+fn default_sentence(variants: &[Variant<'_>], key: &str, property: &Value) -> String {
     let needs_it = |variant: &&Variant<'_>| variant.property(key) == Some(property) && variant.required().any(|name| name == key);
     // A variant without a tag is chosen by its first required key.
     let chosen_by = |variant: &Variant<'_>| variant.tag().map(|(_, name)| name).or(variant.required().next()).map(str::to_owned);
     let needing: Vec<_> = variants.iter().filter(needs_it).filter_map(chosen_by).collect();
     match &needing[..] {
-        [] => property.get("default").map(|default| format!("`{default}`")).unwrap_or_default(),
-        all if all.len() == variants.len() => "required".to_owned(),
+        [] => property.get("default").map(|default| format!("Default: `{default}`.")).unwrap_or_default(),
+        all if all.len() == variants.len() => "Required.".to_owned(),
         [own] if own == key && variants[0].tag().is_none() => String::new(),
-        some => format!("required with `{}`", some.join("`, `")),
+        _ if variants[0].tag().is_some() => "Required.".to_owned(),
+        some => format!("Required with `{}`.", some.join("` and `")),
     }
 }
 
@@ -368,29 +414,36 @@ fn choices(schema: &Value) -> String {
 /// `UPDATE_DOCS=1 cargo test -p rumormill-scenario reference_in_documentation`.
 #[test]
 fn reference_in_documentation_is_up_to_date() {
-    let page = check_reference("presets.md", 12);
+    // The stage explains the keys of a story, so the other page only names them.
+    let mut described = Vec::new();
+    let page = check_reference("stage.md", 3, &mut described);
+    let presets = check_reference("presets.md", 12, &mut described);
     for (name, _) in BUILT_IN {
-        assert!(page.contains(&format!("`{name}`")), "docs/reference/presets.md does not have the preset `{name}`");
+        assert!(presets.contains(&format!("`{name}`")), "docs/reference/presets.md does not have the preset `{name}`");
     }
-    let page = check_reference("stage.md", 1);
+    for event in schema().pointer("/properties/timeline/items/oneOf/3/properties/when").and_then(names).unwrap() {
+        assert!(page.contains(&format!("| `{event}` |")), "docs/reference/stage.md does not have the event `{event}`");
+    }
     for figure in schema().pointer("/properties/stage/items/oneOf/3/properties/figure").and_then(names).unwrap() {
-        assert!(page.contains(&format!("`{figure}`")), "docs/reference/stage.md does not have the figure `{figure}`");
+        // A figure that is also a value of notes is described once, under that name.
+        let is_described = [figure.to_owned(), figure.replace('-', "_")].iter().any(|name| page.contains(&format!("`{name}`")));
+        assert!(is_described, "docs/reference/stage.md does not have the figure `{figure}`");
     }
 }
 
 /// Checks or updates a page with at least so many generated parts, and returns it.
-fn check_reference(name: &str, parts: usize) -> String {
+fn check_reference(name: &str, parts: usize, described: &mut Vec<String>) -> String {
     const MARKER: &str = "<!-- reference: ";
     let path = format!("{}/../docs/reference/{name}", env!("CARGO_MANIFEST_DIR"));
     let page = std::fs::read_to_string(&path).unwrap();
     let mut sections = page.split(MARKER);
     let mut updated = sections.next().unwrap().to_owned();
-    let (mut count, mut described) = (0, Vec::new());
+    let mut count = 0;
     for section in sections {
         let (pointer, rest) = section.split_once(" -->\n").unwrap();
         let (_, rest) = rest.split_once("<!-- end -->").unwrap();
         let part = schema().pointer(pointer).unwrap_or_else(|| panic!("{pointer}"));
-        let tables = if names(part).is_some() { choices(part) } else { reference(part, &mut described) };
+        let tables = if names(part).is_some() { choices(part) } else { reference(part, described) };
         updated.push_str(&format!("{MARKER}{pointer} -->\n{tables}<!-- end -->{rest}"));
         count += 1;
     }
@@ -405,7 +458,7 @@ fn check_reference(name: &str, parts: usize) -> String {
 
 #[test]
 fn examples_in_documentation_are_valid() {
-    let page = include_str!("../../../../docs/reference/presets.md");
+    let page = std::fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/reference/presets.md")).unwrap();
     let mut blocks = 0;
     for block in page.split("```toml\n").skip(1) {
         let text = block.split("```").next().unwrap();
