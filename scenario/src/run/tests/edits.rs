@@ -90,7 +90,12 @@ fn cluster_on_sockets_takes_the_same_changes() {
     let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build().unwrap();
     let mut backend = SocketBackend::in_process(&preset, ProtocolFactories::default(), Workers::new(2), runtime.handle().clone());
     let run = run(&mut backend, &Plan::new(&preset), Speed::REAL, inject(edits()));
-    assert_eq!(run.outcome.tips.groups[0].2, [0, 1, 2, 4], "{}", run.outcome.tips);
+    assert_eq!(counts(&run.outcome), (1, 0, 0), "{}", run.outcome.tips);
+
+    // A miner may find another block between the verdict and the end, so the last tips can differ.
+    let mut running: Vec<u32> = run.outcome.tips.groups.iter().flat_map(|group| group.2.clone()).collect();
+    running.sort_unstable();
+    assert_eq!(running, [0, 1, 2, 4]);
 }
 
 #[test]
