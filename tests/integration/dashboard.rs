@@ -68,7 +68,7 @@ fn session_with_every_view_and_faults() {
     terminal.expect("?", "kill the node");
     terminal.expect("?", "Here, in Cluster");
     terminal.press("/suspend");
-    let is_found = |screen: &str| screen.contains("`fg` in the shell") && !screen.contains("Here, in Cluster");
+    let is_found = |screen: &str| screen.contains("`fg` resumes it") && !screen.contains("Here, in Cluster");
     terminal.wait(TIMEOUT, "only the key that was found", is_found);
     terminal.expect("\u{1b}", "Here, in Cluster");
     terminal.expect("\u{1b}", "Network");

@@ -204,7 +204,7 @@ fn fork_keeps_its_start_depth_and_work_beyond_the_listed_blocks() {
         let snapshot = fork(2, length).snapshot((length + 20) * 1_000);
         assert_eq!(snapshot.fork().unwrap().since, 5);
         assert_eq!(snapshot.branch_work(snapshot.chain.last().unwrap()), Some(length * 100));
-        assert_problem(&snapshot, &format!(", {length} deep"));
+        assert_problem(&snapshot, &format!(", {length} blocks deep"));
     }
 }
 
