@@ -35,7 +35,7 @@ impl Report<'_> {
 
         lines.push(String::new());
         if has_gone_on {
-            lines.push(format!("The run was judged after {}, and went on from there.", format_duration(self.outcome.elapsed)));
+            lines.push(format!("The run was judged after {}, and went on from there.", run_time(self.outcome.elapsed)));
         }
         if !self.is_chainless() && self.facts.verdicts.failures().next().is_none() {
             lines.push(self.standing(if has_gone_on { "At that point" } else { "At the end" }));
@@ -60,7 +60,7 @@ impl Report<'_> {
             // Enough to see that a run has repeated another.
             setting = format!("{setting}, trace {}", id_prefix(&hash.to_string()));
         }
-        format!("{}: {nodes} ran for {}{end} ({setting}).", self.preset.title, format_duration(length))
+        format!("{}: {nodes} ran for {}{end} ({setting}).", self.preset.title, run_time(length))
     }
 
     fn figures(&self, data: &RunReport) -> Vec<String> {
@@ -68,6 +68,9 @@ impl Report<'_> {
         let mut lines = Vec::new();
         if !self.is_chainless() {
             lines.push(self.blocks(figures));
+            if let Some(depth @ 1..) = figures.reorg_depth {
+                lines.push(format!("The deepest reorg replaced {}.", plural(depth, "block", "blocks")));
+            }
             lines.extend(self.spread("block", &self.facts.blocks));
         }
         lines.extend(payments(figures));
@@ -110,7 +113,7 @@ impl Report<'_> {
     /// The median times. Only the items that got that far were timed, so they are called typical only if that's most of them.
     fn spread(&self, noun: &str, items: &Propagation) -> Option<String> {
         let [half, _, all] = &items.times;
-        let to_all = millis(all.median()?);
+        let to_all = travel_time(all.median()?);
         let nodes = match (self.facts.has_adversaries(), self.facts.faults.is_empty()) {
             (true, _) => "honest nodes",
             (false, true) => "nodes",
@@ -121,7 +124,7 @@ impl Report<'_> {
             let timed = exact(all.count);
             return Some(format!("For the {timed} that could be timed, the median time to reach all the {nodes} was {to_all}."));
         }
-        let to_half = millis(half.median()?);
+        let to_half = travel_time(half.median()?);
         Some(format!("A typical {noun} reached half the {nodes} in {to_half}, and all of them in {to_all} (medians)."))
     }
 
@@ -155,10 +158,23 @@ impl Report<'_> {
             }
             Verdict::Met => format!("Passed: {}.", tally(lines, Verdict::Met)),
             _ if self.outcome.has_verdict => "No verdict: the run was too short to decide any expectation.".to_owned(),
-            _ if lines.is_empty() => "No verdict: the run wasn't judged.".to_owned(),
+            _ if lines.is_empty() => "No verdict: the run was stopped, and had no expectations.".to_owned(),
+            _ if self.outcome.count(Verdict::Pending) > 0 => {
+                format!("No verdict: when the run stopped, {}.", tally(lines, Verdict::Pending))
+            }
             _ => format!("No verdict: when the run stopped, {}.", tally(lines, Verdict::Met)),
         }
     }
+}
+
+/// Links without latency take microseconds, which would read "0.0 ms".
+fn travel_time(time: Duration) -> String {
+    if time < Duration::from_micros(100) { "under 0.1 ms".to_owned() } else { millis(time) }
+}
+
+/// The length of a run, without the milliseconds by which a real one overshoots.
+fn run_time(length: Duration) -> String {
+    format_duration(if length.as_secs() > 0 { Duration::from_secs(length.as_secs()) } else { length })
 }
 
 const UNGRADED: &str = "No verdict, because the run was changed by hand.";
