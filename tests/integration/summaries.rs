@@ -36,10 +36,12 @@ fn summary_has_the_figures_of_the_report_and_a_pipe_keeps_its_lines() {
     let screen = ending(directory.path(), &format!("{PASSES} --report run.json"), "\nPassed: ", 0);
     let report = from_json(&std::fs::read_to_string(directory.path().join("run.json")).unwrap()).unwrap().remove(0);
     let blocks = report.figures.blocks;
-    let [half, all] = [blocks.p50_us, blocks.all_us].map(|time| millis(Duration::from_micros(time.unwrap())));
+    // The links of `hello` have no latency.
+    assert!(blocks.p50_us.unwrap() < 100);
+    let all = millis(Duration::from_micros(blocks.all_us.unwrap()));
     for sentence in [
         format!("\n{} blocks were mined.", blocks.count.unwrap()),
-        format!("A typical block reached half the nodes in {half}, and all of them in {all} (medians)."),
+        format!("A typical block reached half the nodes in under 0.1 ms, and all of them in {all} (medians)."),
         format!("At the end, {}.", report.standing),
     ] {
         assert!(screen.contains(&sentence) && !screen.contains("p95"), "{sentence}\n{screen}");
