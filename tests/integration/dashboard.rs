@@ -68,7 +68,7 @@ fn session_with_every_view_and_faults() {
     terminal.expect("?", "kill the node");
     terminal.expect("?", "Here, in Cluster");
     terminal.press("/suspend");
-    let is_found = |screen: &str| screen.contains("`fg` in the shell") && !screen.contains("Here, in Cluster");
+    let is_found = |screen: &str| screen.contains("`fg` resumes it") && !screen.contains("Here, in Cluster");
     terminal.wait(TIMEOUT, "only the key that was found", is_found);
     terminal.expect("\u{1b}", "Here, in Cluster");
     terminal.expect("\u{1b}", "Network");
@@ -224,7 +224,7 @@ fn terminal_does_not_stop_a_background_job() {
     // With `set -m`, as in an interactive shell, a job has its own process group. The shell of macOS ignores it as an argument.
     command.args(["-c", &format!("set -m; {PROGRAM} cluster hello --duration 2s & wait")]);
     let mut terminal = Terminal::start(command);
-    terminal.wait(TIMEOUT, "the result", |screen| screen.contains("with 3 nodes ran for 2s"));
+    terminal.wait(TIMEOUT, "the result", |screen| screen.contains("3 nodes ran for 2s"));
     terminal.end();
 }
 

@@ -27,11 +27,14 @@ fn read(page: &str) -> String {
 fn generated_tables_are_up_to_date() {
     let mut command = Arguments::command();
     command.build();
+    let keys = rumormill::cli::configuration_table();
+    let (own_keys, tuning_keys) = keys.split_once("\n\n").unwrap();
     for (page, name, table) in [
         ("docs/reference/commands.md", "commands", commands_table(&command)),
         ("docs/reference/commands.md", "cluster", options_table(command.find_subcommand("cluster").unwrap())),
         ("docs/reference/sweeps.md", "sweep", options_table(command.find_subcommand("sweep").unwrap())),
-        ("docs/reference/configuration.md", "configuration", rumormill::cli::configuration_table()),
+        ("docs/reference/configuration.md", "configuration", format!("{own_keys}\n")),
+        ("docs/reference/configuration.md", "tuning", tuning_keys.to_owned()),
         ("docs/reference/keys.md", "keys", rumormill_ui::key_table_markdown()),
     ] {
         let text = read(page);
@@ -89,22 +92,14 @@ fn numbers_are_those_of_the_code() {
         // Not that of the format.
         ("CITATION.cff", format!(" version: {version} ")),
         ("docs/reference/commands.md", format!("ends within {}", seconds(scenario::STOP))),
-        ("docs/reference/custom-protocols.md", format!("A message can have {} of data", kib(wire::MAX_DATA))),
-        (
-            "docs/reference/custom-protocols.md",
-            format!("more than {} messages or {}", exact(proto::OUTBOX_MESSAGES as u64), mib(proto::OUTBOX_BYTES)),
-        ),
-        ("docs/reference/custom-protocols.md", format!("pass on {} messages a second", proto::PUBLISH_RATE)),
-        (
-            "docs/reference/custom-protocols.md",
-            format!("{} times, {} apart", proto::RECEIPT_TRIES, seconds(proto::RECEIPT_TIMEOUT)),
-        ),
+        ("docs/reference/protocol-programs.md", format!("| `data` | {}, nested", kib(wire::MAX_DATA))),
+        ("docs/reference/protocol-programs.md", format!("pass on {} messages a second", proto::PUBLISH_RATE)),
         ("docs/reference/deploy.md", format!("at least {} characters", rumormill::rpc::limits::MIN_TOKEN)),
         ("docs/reference/deploy.md", format!("--tag rumormill:{version} .")),
         ("docs/reference/deploy.md", format!("--tag rumormill:{version} --platform")),
-        ("docs/reference/presets.md", format!("A file can have up to {}", mib(scenario::MAX_FILE as usize))),
+        ("docs/reference/presets.md", format!("A file can be up to {}", mib(scenario::MAX_FILE as usize))),
         ("docs/reference/presets.md", format!("up to {} links", exact(scenario::MAX_LINKS))),
-        ("docs/reference/presets.md", format!("can be up to {}, and `cut`", seconds(scenario::MAX_LINK_LATENCY))),
+        ("docs/reference/presets.md", format!("can be up to {}, because", seconds(scenario::MAX_LINK_LATENCY))),
         ("docs/reference/presets.md", format!("can raise both to {},", seconds(scenario::MAX_LATENCY))),
         ("docs/reference/presets.md", format!("get up to {grace} more")),
         ("docs/reference/presets.md", format!("is {grace}, or {} times", scenario::SETTLING_BLOCKS)),
@@ -114,7 +109,6 @@ fn numbers_are_those_of_the_code() {
         ("docs/reference/recording.md", format!("writes them within {} ms.", recording::FLUSH_INTERVAL.as_millis())),
         ("docs/reference/recording.md", format!("Lines of more than {} are rejected", mib(recording::MAX_LINE_BYTES))),
         ("docs/reference/recording.md", format!("at most {} marks", recording::MARKS)),
-        ("docs/reference/recording.md", format!("up to {} checkpoints", recording::CHECKPOINTS.1)),
         ("docs/reference/rpc.md", format!("on its port + {}", rumormill::rpc::PORT_OFFSET)),
         ("docs/reference/rpc.md", format!("batches of up to {}", rumormill::rpc::limits::BATCH)),
         ("docs/reference/simulation-model.md", format!("| {}, with about", exact(scenario::MAX_SIMULATED_NODES.into()))),
@@ -179,7 +173,18 @@ fn links_are_valid() {
     assert!(dead.is_empty(), "dead links: {dead:#?}");
 }
 
-/// Checks source files such as `src/lib.rs`, and tests such as `src/lib.rs::name`.
+/// The file and the name of each test that a text links to, as in `[test](../../src/lib.rs "name")`.
+fn linked_tests(text: &str) -> Vec<(&str, &str)> {
+    let mut tests = Vec::new();
+    for rest in text.split("[test](").skip(1) {
+        let link = rest.split(')').next().unwrap();
+        let (file, title) = link.split_once(' ').unwrap_or_else(|| panic!("the link to {link} needs a test's name as its title"));
+        tests.push((file, title.trim_matches('"')));
+    }
+    tests
+}
+
+/// Checks source files such as `src/lib.rs`, tests such as `src/lib.rs::name`, and links to tests.
 #[test]
 fn named_source_files_and_tests_exist() {
     let root = Path::new(env!("CARGO_MANIFEST_DIR"));
@@ -193,13 +198,21 @@ fn named_source_files_and_tests_exist() {
             let source = fs::read_to_string(root.join(format!("{file}.rs")));
             assert!(source.is_ok_and(|source| source.contains(&test)), "{}: {quoted} does not exist", page.display());
         }
+
+        for (file, test) in linked_tests(&text) {
+            let source = fs::read_to_string(page.with_file_name(file)).unwrap_or_default();
+            assert!(source.contains(&format!("fn {test}(")), "{}: {file} has no test {test}", page.display());
+        }
     }
 }
 
 #[test]
 fn every_invariant_has_a_test() {
-    let (_, text) = pages().into_iter().find(|(path, _)| path.ends_with("docs/internals/invariants.md")).unwrap();
-    for line in text.lines().filter(|line| line.starts_with("- ")) {
-        assert!(line.contains(".rs::"), "no test: {line}");
+    let text = read("docs/internals/invariants.md");
+    let invariants: Vec<&str> = text.split("\n- ").skip(1).collect();
+    assert!(!invariants.is_empty(), "the page has no list of invariants");
+
+    for invariant in invariants {
+        assert!(!linked_tests(invariant).is_empty(), "no test: {invariant}");
     }
 }

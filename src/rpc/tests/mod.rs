@@ -14,6 +14,7 @@ use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
 
 mod mining;
+mod mistakes;
 mod protocol;
 mod sending;
 
@@ -137,7 +138,7 @@ async fn examples_are_valid_parameters() {
 
         parameters["wrong"] = true.into();
         let error = client.call::<Value>(name, parameters).await.unwrap_err().to_string();
-        assert!(error.contains("unknown field `wrong`"), "{name}: {error}");
+        assert!(error.contains("unknown parameter `wrong`"), "{name}: {error}");
     }
     server.stop().await;
 }
@@ -163,7 +164,7 @@ async fn node_is_controlled_at_run_time() {
     assert_eq!((&replaced["header"]["id"], &replaced["on_main_chain"]), (&json!(mined[0]), &json!(true)));
 
     let again: String = client.call("lab_reorg", json!({ "depth": 1 })).await.unwrap();
-    assert!(again.starts_with("replaced 1 blocks"), "{again}");
+    assert!(again.starts_with("replaced 1 block;"), "{again}");
 
     server.node.command(rumormill_node::proto::Command::Finalize(mined[0].parse().unwrap()));
     let height = server.node.tip().await.unwrap().height;
