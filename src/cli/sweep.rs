@@ -1,6 +1,7 @@
 //! `rumormill sweep`: runs a preset with many settings and seeds, and writes a row for each run.
 
 use super::preset::print_remarks;
+use crate::config::values;
 use crate::error::CliError;
 use crate::output::guard::{Files, Force};
 use crate::output::mixup::{self, Wanted};
@@ -53,7 +54,7 @@ pub(super) struct SweepArguments {
     #[arg(long, value_name = "I/N", default_value = "1/1", hide_default_value = true)]
     shard: Shard,
     /// Number of runs to do in parallel [default: one for each core]
-    #[arg(long, value_name = "N", value_parser = jobs)]
+    #[arg(long, value_name = "N", value_parser = values::jobs)]
     jobs: Option<NonZeroUsize>,
     /// Print the manifests of a Job that runs the sweep, instead of running it
     #[cfg(feature = "export")]
@@ -91,10 +92,6 @@ Exit codes:
   1    a run missed an expectation, or a runtime error
   2    a value is invalid, or the file has other results
   130  the sweep was interrupted, or a protocol's program was killed: the complete runs are in the file";
-
-fn jobs(text: &str) -> Result<NonZeroUsize, &'static str> {
-    text.parse().map_err(|_| "write a number from 1 up, or leave out --jobs to use every core")
-}
 
 /// The heading of a warning. The rest differs from setting to setting, and one example is enough.
 fn gist(warning: &str) -> Option<&str> {

@@ -41,7 +41,7 @@ fn answer_names_what_was_given_and_what_is_needed() {
         ("sweep stale-blocks --duration 10s", "`--set duration=30s`"),
         ("compare a.json --report c.html", "`--html compare.html`"),
         ("replay run.jsonl --from 5s", "`--at 1:10`"),
-        ("sweep stale-blocks --jobs 0", "leave out --jobs"),
+        ("sweep stale-blocks --jobs 0", "omit --jobs"),
         ("sweep stale-blocks --out a.csv", "it is a report of `rumormill cluster`"),
         (&format!("sweep {SHORT} --out b.json"), "the results are always CSV"),
     ] {
