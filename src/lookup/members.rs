@@ -27,7 +27,7 @@ impl Member {
             return self.name == text || address.is(&self.address);
         }
         let identity = NodeIdentity { name: Some(self.name.clone()), id: self.id.clone() };
-        self.name == text || is_called(&identity, text, local_name(&self.address))
+        is_called(&identity, text, local_name(&self.address))
     }
 }
 

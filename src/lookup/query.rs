@@ -1,11 +1,9 @@
 //! What a user gives to name a node or a cluster, and whom that fits.
 
 use super::{ClusterPath, Local};
-use crate::rpc::{AddressFile, NodeIdentity};
+use crate::rpc::{AddressFile, NodeIdentity, node_name};
 use std::path::Path;
 
-/// Digits from which on the start of an id names a node.
-const MIN_DIGITS: usize = 4;
 const LOOPBACK: &str = "127.0.0.1";
 /// The dashboard calls a local node `:8081`, and one that accepts other machines prints its address as `0.0.0.0:8081`.
 const THIS_MACHINE: [&str; 3] = ["", "0.0.0.0", "[::]"];
@@ -100,19 +98,8 @@ impl<'a> Address<'a> {
     }
 }
 
-/// Whether a text is a node's name, the start of its id, or its name with a suffix that tells it from a namesake: `alice#8081`
 pub(super) fn is_called(node: &NodeIdentity, text: &str, port: &str) -> bool {
-    let name = node.name.as_deref();
-    match text.split_once('#') {
-        Some((first, suffix)) => name == Some(first) && (suffix == port || has_id(&node.id, suffix)),
-        // Digits that can be a port are one.
-        None => name == Some(text) || text.parse::<u16>().is_err() && has_id(&node.id, text),
-    }
-}
-
-/// Short ids are printed with and without their leading zeros.
-fn has_id(id: &str, start: &str) -> bool {
-    start.len() >= MIN_DIGITS && (id.starts_with(start) || id.trim_start_matches('0').starts_with(start))
+    node_name::is_called(node.name.as_deref(), &node.id, text, |suffix| suffix == port)
 }
 
 /// The port of an address on loopback, in any way that it is written. Other texts stay as they are.

@@ -16,6 +16,7 @@ mod fingerprint;
 pub mod limits;
 #[cfg(feature = "rpc")]
 mod methods;
+pub(crate) mod node_name;
 #[cfg(feature = "rpc")]
 mod server;
 #[cfg(not(feature = "rpc"))]

@@ -3,14 +3,13 @@
 use super::parameters::abbreviated;
 use super::short_ids::{self, is_short_id, the_only};
 use super::{Call, RpcError};
+use crate::rpc::node_name;
 use rumormill_node::capture::Remote;
 use rumormill_node::chain::{AccountId, NodeId};
 use rumormill_scenario::PeerAddress;
 use rumormill_scenario::state::model::{Node, Snapshot};
 use std::net::SocketAddr;
 
-/// The fewest digits of an id that name a node, as in `bob#1a2b`.
-const MIN_DIGITS: usize = 4;
 /// The names that an error suggests.
 const LISTED: usize = 10;
 
@@ -28,24 +27,8 @@ impl<'a> Known<'a> {
     }
 
     fn is_called(self, text: &str) -> bool {
-        if text.is_empty() {
-            return false;
-        }
-        if self.name == text || self.is_at(text) {
-            return true;
-        }
-        match text.split_once('#') {
-            // The suffix tells it from a namesake.
-            Some((name, suffix)) => self.name == name && (self.is_at(suffix) || self.has_id(suffix)),
-            // Digits that can be a port are one.
-            None => text.parse::<u16>().is_err() && self.has_id(text),
-        }
-    }
-
-    /// Short ids are printed with and without their leading zeros.
-    fn has_id(self, start: &str) -> bool {
-        let is_id = start.len() >= MIN_DIGITS && start.bytes().all(|digit| digit.is_ascii_hexdigit());
-        is_id && (self.id.starts_with(start) || self.id.trim_start_matches('0').starts_with(start))
+        let is_at = |address: &str| self.is_at(address);
+        !text.is_empty() && (is_at(text) || node_name::is_called(Some(self.name), self.id, text, is_at))
     }
 
     fn is_at(self, text: &str) -> bool {
