@@ -19,6 +19,7 @@ pub(crate) use settings::Settings;
 pub use settings::configuration_table;
 
 use crate::error::CliError;
+use clap::parser::ValueSource;
 use clap::{ArgMatches, Args};
 use layers::{Layers, Source};
 use rumormill_node::proto::Config;
@@ -70,6 +71,8 @@ pub(crate) struct Configuration {
     tuning: Tuning,
     /// The data directory of a node on this port, if the platform has one.
     default_data_dir: Option<PathBuf>,
+    /// Whether a port or a peer follows `--rpc`, and so was probably meant for the server.
+    has_value_after_rpc: bool,
 }
 
 impl Configuration {
@@ -94,7 +97,8 @@ impl Configuration {
         let tuning = layers.tuning().map_err(|error| CliError::Usage(error.to_string()))?;
         check(&mut settings, &tuning, &mut layers);
         let default_data_dir = default_data_dir(settings.network.as_ref(), settings.port);
-        Ok(Self { layers: layers.check()?, settings, tuning, default_data_dir })
+        let has_value_after_rpc = layers.source("rpc") == Source::Argument && is_followed_by_positional(matches, "rpc");
+        Ok(Self { layers: layers.check()?, settings, tuning, default_data_dir, has_value_after_rpc })
     }
 
     /// The configuration of the protocol.
@@ -106,8 +110,15 @@ impl Configuration {
 
     /// What is valid, but probably not intended.
     pub(crate) fn warning(&self) -> Option<String> {
-        let warnings: Vec<_> = self.settings.warning().into_iter().chain(self.limit_warning()).collect();
+        let warnings: Vec<_> =
+            [self.settings.warning(), self.limit_warning(), self.rpc_warning()].into_iter().flatten().collect();
         (!warnings.is_empty()).then(|| warnings.join(". "))
+    }
+
+    fn rpc_warning(&self) -> Option<String> {
+        let text =
+            "--rpc takes no value, so what follows it is the node's own port or a peer. For the server's port, use --rpc-port";
+        self.has_value_after_rpc.then(|| text.to_owned())
     }
 
     fn limit_warning(&self) -> Option<String> {
@@ -148,6 +159,14 @@ impl Configuration {
         }
         text
     }
+}
+
+fn is_followed_by_positional(matches: &ArgMatches, switch: &str) -> bool {
+    let Some(position) = matches.index_of(switch) else { return false };
+    ["port", "peers"].into_iter().any(|id| {
+        let is_given = matches.value_source(id) == Some(ValueSource::CommandLine);
+        is_given && matches.indices_of(id).is_some_and(|mut indices| indices.any(|index| index == position + 1))
+    })
 }
 
 /// Reports values that cannot be used together, and lists that are too long.

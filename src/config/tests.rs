@@ -560,3 +560,14 @@ fn limits_reach_the_node_and_tight_ones_are_a_warning() {
     let warning = load(&["--relay-message-rate", "5"], &[]).unwrap().warning().unwrap();
     assert!(warning.starts_with("--relay-message-rate") && warning.contains("honest peers may be banned"), "{warning}");
 }
+
+#[test]
+fn value_after_the_rpc_switch_gets_a_warning() {
+    let warning = |arguments: &[&str]| load(arguments, &[]).unwrap().warning();
+    for arguments in [&["8080", "--rpc", "9000"][..], &["--rpc", "9000"]] {
+        assert!(warning(arguments).is_some_and(|text| text.contains("use --rpc-port")), "{arguments:?}");
+    }
+    for arguments in [&["8080", "9000", "--rpc"][..], &["--rpc"], &["8080", "--no-rpc", "9000"]] {
+        assert_eq!(warning(arguments), None, "{arguments:?}");
+    }
+}
