@@ -9,6 +9,7 @@ use crate::session::thread_count;
 use rumormill_node::chain::Plot;
 use rumormill_node::store::plot_file::{PlotFile, RUN_BYTES, compute_run, default_path};
 use rumormill_node::store::{DataDirectory, identity};
+use rumormill_scenario::values::format;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::time::Duration;
@@ -61,6 +62,8 @@ pub(super) fn run(arguments: &PlotArguments) -> Result<ExitCode, CliError> {
             path.display()
         ));
     }
+    check_room(&path, runs.saturating_sub(plot.runs()).saturating_mul(RUN_BYTES))?;
+
     let describe = |done, all: u64, rate: Option<f64>| {
         format!("{}% of {all} MiB, {:.1} MiB/s", done * 100 / all.max(1), rate.unwrap_or_default())
     };
@@ -80,6 +83,30 @@ pub(super) fn run(arguments: &PlotArguments) -> Result<ExitCode, CliError> {
     let size = plot.runs() * RUN_BYTES / (1 << 20);
     write_stdout(&format!("{}: {size} MiB for the account {}\n", path.display(), miner.short()));
     Ok(ExitCode::SUCCESS)
+}
+
+/// Otherwise, a mistyped unit would take hours to fill the disk.
+fn check_room(path: &Path, needed: u64) -> Result<(), CliError> {
+    match free_space(path) {
+        Some(free) if needed > free => Err(CliError::Runtime(format!(
+            "the plot needs another {}, but its disk has only {} free. Choose a smaller --size, or another disk with --file",
+            format::bytes(needed),
+            format::bytes(free)
+        ))),
+        _ => Ok(()),
+    }
+}
+
+#[cfg(unix)]
+fn free_space(path: &Path) -> Option<u64> {
+    // Some virtual file systems report no size at all.
+    let disk = rustix::fs::statvfs(path).ok().filter(|disk| disk.f_blocks > 0)?;
+    Some(disk.f_bavail.saturating_mul(disk.f_frsize))
+}
+
+#[cfg(not(unix))]
+const fn free_space(_: &Path) -> Option<u64> {
+    None
 }
 
 fn disk_error(path: &Path, error: &std::io::Error) -> String {

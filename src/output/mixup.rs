@@ -108,6 +108,11 @@ pub(crate) fn explain(path: &Path, wanted: Wanted) -> Option<String> {
         Wanted::Preset => (Content::Preset, "", "toml"),
     };
 
+    let remedy = |preset: &str| match wanted {
+        Content::Preset => "`rumormill preset list` shows the built-in presets".to_owned(),
+        _ => format!("To get {}, run `rumormill cluster {preset} {option} run.{extension}`", wanted.name()),
+    };
+
     let is_built_in = BUILT_IN.iter().any(|(name, _)| Path::new(name) == path);
     let completed = path.with_added_extension(extension);
     let found = if path.is_file() {
@@ -116,14 +121,12 @@ pub(crate) fn explain(path: &Path, wanted: Wanted) -> Option<String> {
         return Some(format!("there is no such file. Did you mean {}?", completed.display()));
     } else if is_built_in && wanted != Content::Preset {
         Content::Preset
+    } else if matches!(path.try_exists(), Ok(false)) && wanted != Content::Preset {
+        return Some(format!("there is no such file. {}", remedy("PRESET")));
     } else {
         return None;
     };
 
     let preset = if found == Content::Preset { shell::quote(&path.to_string_lossy()).to_string() } else { "PRESET".to_owned() };
-    let remedy = match wanted {
-        Content::Preset => "`rumormill preset list` shows the built-in presets".to_owned(),
-        _ => format!("To get {}, run `rumormill cluster {preset} {option} run.{extension}`", wanted.name()),
-    };
-    Some(format!("this is {}, not {}. {}{remedy}", found.name(), wanted.name(), found.advice()))
+    Some(format!("this is {}, not {}. {}{}", found.name(), wanted.name(), found.advice(), remedy(&preset)))
 }

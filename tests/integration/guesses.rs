@@ -4,6 +4,7 @@ use crate::common::background::{output_of, program, run_in, start_in};
 use crate::common::lab::{self, error_of, json_of, up};
 use crate::common::run;
 use std::fs;
+use std::net::TcpListener;
 
 #[test]
 fn wrong_guess_gets_the_right_command_and_no_other() {
@@ -82,6 +83,29 @@ fn oversized_argument_is_refused_in_a_few_lines() {
     ] {
         let errors = error_of(home.path(), &line, 2);
         assert!(errors.contains(words) && errors.len() < 2_000, "{errors}");
+    }
+}
+
+#[test]
+#[cfg(unix)]
+fn plot_larger_than_the_disk_is_refused() {
+    let home = lab::home();
+    let errors = error_of(home.path(), "plot --size 1000TB --data-dir miner", 1);
+    assert!(errors.contains("Choose a smaller --size"), "{errors}");
+}
+
+#[test]
+fn missing_node_or_file_comes_with_a_next_step() {
+    let home = lab::home();
+    let port = TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap().port();
+    for (line, words) in [
+        (format!("status {port}"), "`rumormill watch`"),
+        (format!("stop {port}"), "`rumormill watch`"),
+        ("replay none.jsonl".to_owned(), "--record run.jsonl`"),
+        ("compare none.json".to_owned(), "--report run.json`"),
+    ] {
+        let (_, _, errors) = run_in(home.path(), &line);
+        assert!(errors.contains(words), "{line}: {errors}");
     }
 }
 

@@ -40,7 +40,7 @@ pub enum ClientError {
     SeveralNodes(Vec<String>),
     #[error("{node:?} is not a node: write its port, HOST:PORT, its data directory, or the name of a running one")]
     NotANode { node: String },
-    #[error("{node} does not answer: {reason}")]
+    #[error("{node} does not answer: {reason}{}", if *.is_refused { ". To see your nodes, run `rumormill watch`" } else { "" })]
     Unreachable {
         node: String,
         reason: String,
