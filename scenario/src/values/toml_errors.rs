@@ -125,6 +125,9 @@ fn stray_character(text: &str, at: usize) -> Option<(Span, String)> {
         if rest.starts_with("//") && !text[..position].ends_with(':') {
             return Some((position..position + 2, "start a comment with #".to_owned()));
         }
+        if rest.starts_with(": ") && is_bare_key(text[start..position].trim()) {
+            return Some((position..position + 1, "write = between a key and its value".to_owned()));
+        }
 
         rest = &rest[character.len_utf8()..];
         match character {
@@ -138,6 +141,10 @@ fn stray_character(text: &str, at: usize) -> Option<(Span, String)> {
         }
     }
     None
+}
+
+fn is_bare_key(text: &str) -> bool {
+    !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"_-.".contains(&byte))
 }
 
 fn advice_for(character: char) -> Option<String> {

@@ -304,6 +304,11 @@ fn misplaced(
         true if variant.tag().is_none() => diagnostic.label("use a separate entry; several can have the same time"),
         _ => diagnostic,
     };
+    let owners: Vec<_> = variants.iter().filter(|other| other.property(entry.key).is_some()).collect();
+    let diagnostic = match owners[..] {
+        [owner] if let Some((tag, name)) = owner.tag() => diagnostic.label(format!("remove it, or set {tag} = {name:?} too")),
+        _ => diagnostic,
+    };
     diagnostic.note(format!("allowed: {}", if allowed.is_empty() { "no other key".to_owned() } else { allowed.join(", ") }))
 }
 

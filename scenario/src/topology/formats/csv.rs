@@ -123,8 +123,8 @@ fn first_header(text: &str) -> Result<(usize, u8), Mistake> {
     if text.trim_start().starts_with(['{', '[']) {
         return Err(Mistake::new(0, "the file seems to be JSON: save the network as CSV, GraphML or GML"));
     }
-    let cause = "no line has the names of the columns: begin the file with a line such as source,target,latency_ms. A matrix must be \
-                 square, with the same labels on its rows and columns";
+    let cause = "no line names the source and target columns: add a header such as source,target,latency_ms, or check its spelling. A \
+                 matrix must be square, with the same labels on its rows and columns";
     Err(Mistake::new(0, cause))
 }
 

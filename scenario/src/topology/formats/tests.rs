@@ -301,7 +301,7 @@ fn errors_name_place_cause_and_fix() {
         ("", "file:1:1: the file is empty"),
         (
             "1,2,3\n",
-            "file:1:1: no line has the names of the columns: begin the file with a line such as source,target,latency_ms. A matrix must be square, with the same labels on its rows and columns",
+            "file:1:1: no line names the source and target columns: add a header such as source,target,latency_ms, or check its spelling. A matrix must be square, with the same labels on its rows and columns",
         ),
         ("id,region\na,x", "file:1:1: the file has nodes but no links: append a table with the columns source and target"),
         ("source,target,delay\n\n# x\n\"a\",b,fast", "file:4:7: \"fast\" is not a number: write a time such as 20 or 20ms"),
@@ -330,7 +330,7 @@ fn errors_name_place_cause_and_fix() {
         ("source,target\na", "file:2:1: the target of a link is missing"),
         (
             "one,other\na,b\nb,c",
-            "file:1:1: no line has the names of the columns: begin the file with a line such as source,target,latency_ms. A matrix must be square, with the same labels on its rows and columns",
+            "file:1:1: no line names the source and target columns: add a header such as source,target,latency_ms, or check its spelling. A matrix must be square, with the same labels on its rows and columns",
         ),
         ("id,region\nana,x\nana,y\nsource,target\nana,ana", "file:3:1: the node \"ana\" is listed twice: remove one of them"),
         (

@@ -11,6 +11,7 @@ fn character_that_looks_like_another_is_named() {
         ("\"T\"", "“My title”", "typographic quote (U+201C)"),
         ("\"T\"", "\"My title”", "typographic quote (U+201D)"),
         ("count = 12", "count = 12 // twelve", "start a comment with #"),
+        ("count = 12", "count: 12", "write = between a key and its value"),
     ] {
         let (_, report) = rejected(&change(from, to));
         assert!(report.contains(expected) && report.matches("invalid TOML").count() == 1, "{report}");
@@ -40,6 +41,7 @@ fn wrong_change_says_how_to_write_it() {
     for (change, expected) in [
         ("nodes=5", "as in `nodes.count`"),
         ("topology=ring", "as in `topology.kind`"),
+        ("topology.arity=3", "set kind = \"tree\" too"),
         ("nodes.count=5,seed=2", "give each its own --set"),
         ("links.latency=“10ms”", "remove the typographic quotes"),
     ] {
