@@ -55,7 +55,7 @@ pub(super) fn read(text: &str, mut builder: Builder) -> Result<Builder, Mistake>
         .comment(Some(b'#'))
         .from_reader(&text.as_bytes()[at..]);
     let (start, mut record, mut has_links) = (at, StringRecord::new(), false);
-    builder.numbers.has_semicolons = delimiter == b';';
+    builder.numbers.delimiter = Some(delimiter);
     let mut table: Option<Table> = None;
     while reader.read_record(&mut record).map_err(|error| Mistake::new(at, error.to_string()))? {
         let first = record_start(text, at);

@@ -28,7 +28,7 @@ pub(super) struct Matrix {
     receivers: Vec<String>,
     /// The cell above the labels of the rows, which can name the unit.
     corner: String,
-    has_semicolons: bool,
+    delimiter: Option<u8>,
 }
 
 impl Matrix {
@@ -82,7 +82,7 @@ impl Matrix {
         }
 
         let corner = if has_header && top.len() > count { top[0].to_owned() } else { String::new() };
-        let matrix = Self { rows, indent, senders, receivers, corner, has_semicolons: delimiter == Some(b';') };
+        let matrix = Self { rows, indent, senders, receivers, corner, delimiter };
         let names_ends = has_both_ends(&top.iter().map(Column::of_links).collect::<Vec<_>>());
         (has_header && indent == 1 || !names_ends && matrix.is_unambiguous()).then_some(matrix)
     }
@@ -128,7 +128,7 @@ impl Matrix {
 
     pub(super) fn read(&self, mut builder: Builder) -> Result<Builder, Mistake> {
         self.check_totals()?;
-        builder.numbers.has_semicolons = self.has_semicolons;
+        builder.numbers.delimiter = self.delimiter;
         let corner = Column::of_links(&self.corner).or_else(|| Column::of_links(&format!("latency_{}", self.corner)));
         let (name, column) = match corner.filter(|column| column.field.quantity().is_some()) {
             Some(column) if !self.corner.is_empty() => (self.corner.as_str(), column),

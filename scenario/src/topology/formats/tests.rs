@@ -532,7 +532,7 @@ fn mistake_in_a_matrix_is_named() {
 #[test]
 fn thousands_separator_is_never_taken_for_a_decimal_mark_silently() {
     for text in [
-        "source\ttarget\tbandwidth\na\tb\t50,050",
+        "source\ttarget\tbandwidth\tlatency\na\tb\t50,050\t1.5",
         "source;target;bandwidth;latency\na;b;50,050;1.5",
         "source;target;bandwidth_kbit_s\na;b;50,050\nb;c;1,200,000",
         "source target bandwidth\na b 50,050\nb c 10",
@@ -541,8 +541,8 @@ fn thousands_separator_is_never_taken_for_a_decimal_mark_silently() {
     ] {
         assert!(error(text).contains("\"50,050\" can mean 50050 or 50.0500"), "{text}");
     }
-    for number in ["50,050", "50.050"] {
-        let remarks = remarks(&format!("source;target;bandwidth\na;b;{number}"));
+    for (delimiter, number) in [(";", "50,050"), (";", "50.050"), ("\t", "50,050"), ("|", "50,050")] {
+        let remarks = remarks(&format!("source;target;bandwidth\na;b;{number}").replace(';', delimiter));
         assert_eq!(remarks[1], format!("{number:?} is read as a number with three decimals, not as 50050"));
     }
     assert_eq!(remarks("source;target;bandwidth\na;b;50,050\nb;c;1,5").len(), 1);

@@ -115,8 +115,8 @@ impl Signed {
 /// Reads the numbers of a file, and notices which decimal mark it has.
 #[derive(Debug, Default)]
 pub(super) struct Numbers {
-    /// The file separates its cells with semicolons, as spreadsheets do where a comma is the decimal mark.
-    pub has_semicolons: bool,
+    /// What separates the cells of a table. Spreadsheets use semicolons where a comma is the decimal mark.
+    pub delimiter: Option<u8>,
     /// The first number that certainly has a decimal comma, and the first with a decimal point.
     comma: Option<usize>,
     point: Option<usize>,
@@ -157,13 +157,15 @@ impl Numbers {
 
     /// A number that can mean two things, where the others do not tell which.
     pub(super) fn unclear(self) -> Option<Unclear> {
+        let has_semicolons = self.delimiter == Some(b';');
         let comma = self.unclear_comma;
         let point = self.unclear_point;
         let (number, is_probably_decimal) = match (self.comma, self.point) {
             (Some(_), Some(_)) => return None,
             (Some(_), None) => (point, false),
-            (None, None) if self.has_semicolons && comma.is_some() && point.is_some() => (point, false),
-            (None, None) if self.has_semicolons => (comma.or(point), true),
+            (None, None) if has_semicolons && comma.is_some() && point.is_some() => (point, false),
+            (None, None) if has_semicolons => (comma.or(point), true),
+            (None, None) if matches!(self.delimiter, Some(b'\t' | b'|')) && point.is_none() => (comma, true),
             (None, _) => (comma, false),
         };
         number.map(|(at, text)| Unclear { at, text, is_probably_decimal })
@@ -174,7 +176,7 @@ impl Numbers {
 pub(super) struct Unclear {
     pub at: usize,
     pub text: String,
-    /// The file has semicolons, and no other number contradicts this reading.
+    /// The delimiter leaves room for this reading, and no other number contradicts it.
     pub is_probably_decimal: bool,
 }
 
