@@ -42,7 +42,7 @@ fn summary_has_the_figures_of_the_report_and_a_pipe_keeps_its_lines() {
     for sentence in [
         format!("\n{} blocks were mined.", blocks.count.unwrap()),
         format!("A typical block reached half the nodes in under 0.1 ms, and all of them in {all} (medians)."),
-        format!("At the end, {}.", report.standing),
+        format!("Final state: {}.", report.standing),
     ] {
         assert!(screen.contains(&sentence) && !screen.contains("p95"), "{sentence}\n{screen}");
     }
@@ -86,6 +86,31 @@ fn few_blocks_are_not_called_typical() {
     std::fs::write(directory.path().join("split.toml"), preset).unwrap();
     let screen = ending(directory.path(), "cluster split.toml --headless --log-level error", "Failed: without expectations", 1);
     assert!(screen.contains("that could be timed") && !screen.contains("typical"), "{screen}");
+}
+
+#[test]
+fn summary_lists_the_first_faults_and_counts_added_nodes() {
+    let directory = tempfile::tempdir().unwrap();
+    let preset = r#"
+        title = "Faults"
+        about = "Four faults."
+        seed = 1
+        engine = "simulation"
+        duration = "9s"
+        topology.kind = "ring"
+        nodes.count = 4
+        timeline = [
+            { at = "1s", fault = { kill = "n1", for = "2s" } },
+            { at = "2s", fault = { kill = "n2" } },
+            { at = "4s", fault = { add = "n4", to = "n0" } },
+            { at = "5s", fault = { kill = "n3", for = "1s" } },
+        ]
+    "#;
+    std::fs::write(directory.path().join("faults.toml"), preset).unwrap();
+    let screen = ending(directory.path(), "cluster faults.toml --headless --log-level error", "but nothing was checked", 0);
+    for words in ["5 nodes ran", "From 1s to 3s: kill n1", "From 2s on: kill n2", "At 4s: add n4", "1 more fault followed"] {
+        assert!(screen.contains(words), "{words}\n{screen}");
+    }
 }
 
 #[test]

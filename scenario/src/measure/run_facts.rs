@@ -384,6 +384,11 @@ impl RunFacts {
         (0..).zip(&self.nodes).filter(|(index, _)| self.is_honest(*index))
     }
 
+    /// All nodes of the run, including those that were added to it.
+    pub(crate) const fn node_count(&self) -> usize {
+        self.nodes.len()
+    }
+
     pub(crate) fn has_adversaries(&self) -> bool {
         self.adversaries.contains(&true)
     }

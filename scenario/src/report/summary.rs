@@ -2,7 +2,7 @@
 
 use super::text::protocol_values;
 use super::{Figures, NOTHING_CHECKED, Report, RunReport, format_expectation};
-use crate::measure::Propagation;
+use crate::measure::{PastFault, Propagation};
 use crate::state::model::{ExpectationLine, Snapshot, Verdict};
 use crate::values::format::{bytes, coins, exact, format_duration, id_prefix, millis, plural};
 use rumormill_node::util::sanitize;
@@ -14,6 +14,9 @@ const SAME_END: Duration = Duration::from_secs(1);
 /// With more nodes, a disagreement is counted instead of listed.
 const LISTED_NODES: u32 = 24;
 
+/// Further faults are only counted.
+const LISTED_FAULTS: usize = 3;
+
 impl Report<'_> {
     /// What happened, the main figures and the verdict, in several lines. `length` is how long the nodes ran, which on a dashboard
     /// can be far beyond the verdict.
@@ -22,6 +25,7 @@ impl Report<'_> {
         let has_gone_on = length > self.outcome.elapsed + SAME_END;
 
         let mut lines = vec![self.introduction(if has_gone_on { length } else { self.outcome.elapsed })];
+        lines.extend(faults(&self.facts.faults));
         match self.preset.measure_from {
             Some(from) if from >= length => {
                 lines.push(format!("It ended during its warm-up of {}, before the measurements began.", format_duration(from)));
@@ -38,7 +42,7 @@ impl Report<'_> {
             lines.push(format!("The run was judged after {}, and went on from there.", run_time(self.outcome.elapsed)));
         }
         if !self.is_chainless() && self.facts.verdicts.failures().next().is_none() {
-            lines.push(self.standing(if has_gone_on { "At that point" } else { "At the end" }));
+            lines.push(self.standing(if has_gone_on { "State at that point" } else { "Final state" }));
         }
         lines.push(self.verdict());
         lines.extend(unmet(&self.outcome.lines));
@@ -54,7 +58,7 @@ impl Report<'_> {
         } else {
             ", until it was stopped"
         };
-        let nodes = plural(self.plan.count.into(), "node", "nodes");
+        let nodes = plural(self.facts.node_count() as u64, "node", "nodes");
         let mut setting = format!("{}, seed {}", self.preset.engine.into_str(), self.preset.seed);
         if let Some(hash) = self.outcome.trace_hash {
             // Enough to see that a run has repeated another.
@@ -128,14 +132,14 @@ impl Report<'_> {
         Some(format!("A typical {noun} reached half the {nodes} in {to_half}, and all of them in {to_all} (medians)."))
     }
 
-    fn standing(&self, moment: &str) -> String {
+    fn standing(&self, label: &str) -> String {
         let tips = &self.outcome.tips;
         let text = if self.plan.count > LISTED_NODES && tips.groups.len() > 1 {
             format!("the nodes disagree: {}", tips.summary())
         } else {
             tips.to_string()
         };
-        format!("{moment}, {text}.")
+        format!("{label}: {text}.")
     }
 
     fn verdict(&self) -> String {
@@ -212,6 +216,23 @@ pub fn replay_summary(last: &Snapshot) -> String {
     lines.extend([String::new(), verdict]);
     lines.extend(unmet(expectations));
     lines.join("\n")
+}
+
+fn faults(faults: &[PastFault]) -> Vec<String> {
+    let mut lines = Vec::new();
+    for fault in faults.iter().take(LISTED_FAULTS) {
+        let start = run_time(fault.at);
+        let when = match fault.end {
+            Some(end) if end > fault.at => format!("From {start} to {}", run_time(end)),
+            Some(_) => format!("At {start}"),
+            None => format!("From {start} on"),
+        };
+        lines.push(format!("  {when}: {}", sanitize(&fault.text)));
+    }
+    if let more @ 1.. = faults.len().saturating_sub(LISTED_FAULTS) {
+        lines.push(format!("  {} followed.", plural(more as u64, "more fault", "more faults")));
+    }
+    lines
 }
 
 fn payments(figures: &Figures) -> Vec<String> {
