@@ -205,7 +205,7 @@ pub(super) fn pay(arguments: &PayArguments) -> Result<ExitCode, CliError> {
                 }
                 // One wrong digit leads to an account whose key nobody has.
                 None if balance == 0 && next_nonce == 0 => {
-                    Some("is new to this chain: it has no coins, and never paid".to_owned())
+                    Some("is new to this chain: it has no coins, and has never made a payment".to_owned())
                 }
                 None => (is_behind || is_expensive).then(|| "is the receiver".to_owned()),
             };

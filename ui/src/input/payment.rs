@@ -143,8 +143,7 @@ fn replacement(snapshot: &Snapshot, payment: &Payment, verb: &str) -> Result<(u3
     if let Some(mined) = versions.iter().find(|version| snapshot.confirmations(version) > 0) {
         return Err(format!("it is too late: {} is in a block", mined.id.short()));
     }
-    let current =
-        open_version(snapshot, payment).ok_or_else(|| format!("it is too late: no version of {id} waits for a block"))?;
+    let current = open_version(snapshot, payment).ok_or_else(|| format!("it is too late: {id} is no longer pending"))?;
     let (old, new) = (&payment.transfer, &current.transfer);
     if !(old.pays_the_same(new) || old.is_cancellation() || new.is_cancellation()) {
         return Err(format!("a different payment has taken its place: {}", describe(snapshot, current)));
