@@ -368,7 +368,7 @@ fn adversaries() {
         ),
         (
             adversary("behavior = \"silent\"\ndelay = \"1s\""),
-            r#"`delay` cannot be used with behavior = "silent" | delay |  | allowed: nodes"#,
+            r#"`delay` cannot be used with behavior = "silent" | delay | remove it, or set behavior = "slow" too | allowed: nodes"#,
         ),
         (
             adversary("behavior = \"silent\"\n[[adversary]]\nnodes = \"n0..n2\"\nbehavior = \"silent\""),
