@@ -151,7 +151,7 @@ fn invalid_recording_is_named_with_the_reason() {
             }
         }
     };
-    assert_rejected(&["cannot read it"]);
+    assert_rejected(&["there is no such file"]);
     std::fs::write(&file, "hello\nworld\n").unwrap();
     assert_rejected(&["not a recording", "--record"]);
     std::fs::write(&file, "").unwrap();
