@@ -53,6 +53,8 @@ pub(super) fn run(arguments: &PlotArguments) -> Result<ExitCode, CliError> {
     };
     let miner = identity::load_or_create(&directory.key_file())?.account_id();
     let path = arguments.file.clone().unwrap_or_else(|| default_path(directory.path()));
+    check_room(&path, arguments.size)?;
+
     let failed = |error: std::io::Error| CliError::Runtime(format!("cannot open the plot {error}"));
     let mut plot = PlotFile::open_or_create(&path, miner).map_err(failed)?;
     let runs = arguments.size.div_ceil(RUN_BYTES);
@@ -62,8 +64,6 @@ pub(super) fn run(arguments: &PlotArguments) -> Result<ExitCode, CliError> {
             path.display()
         ));
     }
-    check_room(&path, runs.saturating_sub(plot.runs()).saturating_mul(RUN_BYTES))?;
-
     let describe = |done, all: u64, rate: Option<f64>| {
         format!("{}% of {all} MiB, {:.1} MiB/s", done * 100 / all.max(1), rate.unwrap_or_default())
     };
@@ -86,7 +86,10 @@ pub(super) fn run(arguments: &PlotArguments) -> Result<ExitCode, CliError> {
 }
 
 /// Otherwise, a mistyped unit would take hours to fill the disk.
-fn check_room(path: &Path, needed: u64) -> Result<(), CliError> {
+fn check_room(path: &Path, size: u64) -> Result<(), CliError> {
+    let written = path.metadata().map_or(0, |file| file.len());
+    let needed = size.saturating_sub(written);
+
     match free_space(path) {
         Some(free) if needed > free => Err(CliError::Runtime(format!(
             "the plot needs another {}, but its disk has only {} free. Choose a smaller --size, or another disk with --file",
@@ -99,9 +102,10 @@ fn check_room(path: &Path, needed: u64) -> Result<(), CliError> {
 
 #[cfg(unix)]
 fn free_space(path: &Path) -> Option<u64> {
+    let path = std::path::absolute(path).ok()?;
+    let disk = path.ancestors().find_map(|existing| rustix::fs::statvfs(existing).ok())?;
     // Some virtual file systems report no size at all.
-    let disk = rustix::fs::statvfs(path).ok().filter(|disk| disk.f_blocks > 0)?;
-    Some(disk.f_bavail.saturating_mul(disk.f_frsize))
+    (disk.f_blocks > 0).then(|| disk.f_bavail.saturating_mul(disk.f_frsize))
 }
 
 #[cfg(not(unix))]

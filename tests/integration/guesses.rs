@@ -90,8 +90,9 @@ fn oversized_argument_is_refused_in_a_few_lines() {
 #[cfg(unix)]
 fn plot_larger_than_the_disk_is_refused() {
     let home = lab::home();
-    let errors = error_of(home.path(), "plot --size 1000TB --data-dir miner", 1);
+    let errors = error_of(home.path(), "plot --size 1000TB --file huge.plot", 1);
     assert!(errors.contains("Choose a smaller --size"), "{errors}");
+    assert!(!home.path().join("huge.plot").exists());
 }
 
 #[test]
