@@ -124,9 +124,12 @@ impl Report<'_> {
             (false, false) => "running nodes",
         };
 
+        if all.count == 1 {
+            return Some(format!("The only {noun} that could be timed reached all the {nodes} in {to_all}."));
+        }
         if all.count <= items.created / 2 {
             let timed = exact(all.count);
-            return Some(format!("For the {timed} that could be timed, the median time to reach all the {nodes} was {to_all}."));
+            return Some(format!("The {timed} {noun}s that could be timed reached all the {nodes} in a median of {to_all}."));
         }
         let to_half = travel_time(half.median()?);
         Some(format!("A typical {noun} reached half the {nodes} in {to_half}, and all of them in {to_all} (medians)."))
