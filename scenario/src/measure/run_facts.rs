@@ -5,6 +5,7 @@ use super::final_blocks::FinalBlock;
 use super::miners::Miners;
 use super::own_payments::OwnPayments;
 use super::payments::{DoubleSpends, FeeWaits};
+use super::planned_transfers::PlannedTransfers;
 use super::propagation::Propagation;
 use super::protocol_values::ProtocolValues;
 use super::protocol_verdicts::ProtocolVerdicts;
@@ -15,11 +16,8 @@ use super::{Departure, TipStatus};
 use crate::preset::{Moment, Plan};
 use crate::state::model::{RunFailure, Sequence};
 use crate::state::{NodePayments, PaymentCount, ReorgCount};
-use rumormill_node::chain::limits::{POOL_ACCOUNT_CHAIN, POOL_TRANSACTIONS};
-use rumormill_node::chain::{BlockId, NodeId, PoolError};
-use rumormill_node::proto::{
-    ConnectionId, Direction, Event, KindCount, NodeEvent, PeerTraffic, ProtocolValue, SubmitError, SyncPhase, Time,
-};
+use rumormill_node::chain::{BlockId, NodeId};
+use rumormill_node::proto::{ConnectionId, Direction, Event, KindCount, NodeEvent, PeerTraffic, ProtocolValue, SyncPhase, Time};
 use rumormill_node::small_map::SmallMap;
 use rumormill_node::small_set::SmallSet;
 use rumormill_node::util::sanitize;
@@ -640,40 +638,6 @@ impl NodeFacts {
             bytes: counters.bytes_out.saturating_sub(previous.bytes_out),
             ..Traffic::default()
         }
-    }
-}
-
-/// The transfers of a preset's traffic.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct PlannedTransfers {
-    /// All that were due so far.
-    pub count: u64,
-    /// Those that were not submitted, by reason.
-    pub missing: BTreeMap<String, u64>,
-}
-
-impl PlannedTransfers {
-    /// A transfer is due at a node.
-    pub(super) fn on_due(&mut self, is_running: bool) {
-        self.count += 1;
-        if !is_running {
-            self.add_missing("the paying node was down".to_owned());
-        }
-    }
-
-    pub(super) fn on_rejected(&mut self, reason: SubmitError) {
-        self.add_missing(match reason {
-            SubmitError::Mempool(PoolError::TooFarAhead { .. }) => {
-                format!("an account can have {POOL_ACCOUNT_CHAIN} pending payments at most")
-            }
-            SubmitError::Mempool(PoolError::Unaffordable) => "the account could not pay for more pending payments".to_owned(),
-            SubmitError::Mempool(PoolError::Full) => format!("the mempool was full: it holds {POOL_TRANSACTIONS} transactions"),
-            other => other.to_string(),
-        });
-    }
-
-    fn add_missing(&mut self, reason: String) {
-        *self.missing.entry(reason).or_default() += 1;
     }
 }
 
