@@ -93,40 +93,57 @@ fn is_preset_line(line: &str) -> bool {
 }
 
 /// The file that a command needs.
-#[derive(Clone, Copy)]
+#[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Wanted {
     Recording,
     Report,
     Preset,
 }
 
+impl Wanted {
+    const fn content(self) -> Content {
+        match self {
+            Self::Recording => Content::Recording,
+            Self::Report => Content::JsonReport,
+            Self::Preset => Content::Preset,
+        }
+    }
+
+    const fn extension(self) -> &'static str {
+        match self {
+            Self::Recording => "jsonl",
+            Self::Report => "json",
+            Self::Preset => "toml",
+        }
+    }
+
+    /// How to get such a file. `preset` is what the suggested command runs.
+    fn remedy(self, preset: &str) -> String {
+        let option = match self {
+            Self::Recording => "--record",
+            Self::Report => "--report",
+            Self::Preset => return "`rumormill preset list` shows the built-in presets".to_owned(),
+        };
+        format!("To get {}, run `rumormill cluster {preset} {option} run.{}`", self.content().name(), self.extension())
+    }
+}
+
 /// Says what a path names instead of the wanted file, and how to get that one. `None` if nothing better is known than the reader's error.
 pub(crate) fn explain(path: &Path, wanted: Wanted) -> Option<String> {
-    let (wanted, option, extension) = match wanted {
-        Wanted::Recording => (Content::Recording, "--record", "jsonl"),
-        Wanted::Report => (Content::JsonReport, "--report", "json"),
-        Wanted::Preset => (Content::Preset, "", "toml"),
-    };
-
-    let remedy = |preset: &str| match wanted {
-        Content::Preset => "`rumormill preset list` shows the built-in presets".to_owned(),
-        _ => format!("To get {}, run `rumormill cluster {preset} {option} run.{extension}`", wanted.name()),
-    };
-
     let is_built_in = BUILT_IN.iter().any(|(name, _)| Path::new(name) == path);
-    let completed = path.with_added_extension(extension);
+    let completed = path.with_added_extension(wanted.extension());
     let found = if path.is_file() {
-        Content::of(path).filter(|found| *found != wanted)?
+        Content::of(path).filter(|found| *found != wanted.content())?
     } else if !path.exists() && completed.is_file() {
         return Some(format!("there is no such file. Did you mean {}?", completed.display()));
-    } else if is_built_in && wanted != Content::Preset {
+    } else if is_built_in && wanted != Wanted::Preset {
         Content::Preset
-    } else if matches!(path.try_exists(), Ok(false)) && wanted != Content::Preset {
-        return Some(format!("there is no such file. {}", remedy("PRESET")));
+    } else if matches!(path.try_exists(), Ok(false)) && wanted != Wanted::Preset {
+        return Some(format!("there is no such file. {}", wanted.remedy("PRESET")));
     } else {
         return None;
     };
 
     let preset = if found == Content::Preset { shell::quote(&path.to_string_lossy()).to_string() } else { "PRESET".to_owned() };
-    Some(format!("this is {}, not {}. {}{}", found.name(), wanted.name(), found.advice(), remedy(&preset)))
+    Some(format!("this is {}, not {}. {}{}", found.name(), wanted.content().name(), found.advice(), wanted.remedy(&preset)))
 }

@@ -289,12 +289,12 @@ fn misplaced(
 ) -> Diagnostic {
     let properties = variant.properties().filter(|(_, property)| property.get("const").is_none());
     let allowed: Vec<_> = properties.map(|(key, _)| key).collect();
+    let owners: Vec<_> = variants.iter().filter(|other| other.property(entry.key).is_some()).collect();
     let beside = match variant.tag() {
         Some((tag, name)) => format!("{tag} = {name:?}"),
         None => {
-            let others = || variants.iter().filter(|other| other.property(entry.key).is_some());
             let is_own = |own: &&KeyValue<'_, '_>| variant.property(own.key).is_some();
-            let conflicts = |own: &&KeyValue<'_, '_>| is_own(own) && others().all(|other| other.property(own.key).is_none());
+            let conflicts = |own: &&KeyValue<'_, '_>| is_own(own) && owners.iter().all(|owner| owner.property(own.key).is_none());
             let own = entries.iter().find(conflicts).or_else(|| entries.iter().find(is_own));
             own.map_or_else(String::new, |own| format!("`{}`", own.key))
         }
@@ -304,7 +304,6 @@ fn misplaced(
         true if variant.tag().is_none() => diagnostic.label("use a separate entry; several can have the same time"),
         _ => diagnostic,
     };
-    let owners: Vec<_> = variants.iter().filter(|other| other.property(entry.key).is_some()).collect();
     let diagnostic = match owners[..] {
         [owner] if let Some((tag, name)) = owner.tag() => diagnostic.label(format!("remove it, or set {tag} = {name:?} too")),
         _ => diagnostic,
