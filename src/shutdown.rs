@@ -1,6 +1,6 @@
 //! The shutdown of a run: triggered by a signal, the dashboard, a closed pipe or a timeout, and observed by all threads.
 
-use crate::output::write_stderr;
+use crate::output::{stream, write_stderr};
 use std::panic::PanicHookInfo;
 use std::process::ExitCode;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -49,6 +49,10 @@ impl Shutdown {
     }
 
     pub(crate) fn trigger(&self, reason: Reason) {
+        // This applies to a run that is over already too, and that only waits for its reader.
+        if matches!(reason, Reason::Signal | Reason::Quit | Reason::DashboardFailed) {
+            stream::hurry();
+        }
         self.reason.send_modify(|current| *current = current.or(Some(reason)));
         self.flag.store(true, Ordering::Release);
     }

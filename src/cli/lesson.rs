@@ -3,7 +3,7 @@
 use crate::error::CliError;
 use crate::output::write_stdout;
 use crate::own_path::own_path;
-use crate::session::{self, signals, start_runtime};
+use crate::session::{self, signals};
 use crate::shutdown::{Reason, Shutdown};
 use crate::study::compare::{Runs, figures_side_by_side};
 use rumormill_scenario::preset::lessons::{self, Lesson, plain};
@@ -73,9 +73,6 @@ pub(super) fn run(arguments: &LessonArguments, shutdown: Shutdown) -> Result<Exi
     let mut runs = lesson.runs(&arguments.set)?;
     if arguments.dashboard {
         runs.prediction = arguments.prediction.clone().unwrap_or_default();
-        // The runtime's threads handle signals, and this one plays.
-        let runtime = start_runtime(1)?;
-        let _context = runtime.enter();
         signals::listen(shutdown.clone())?;
         return session::lesson::show(runs, arguments.theme, &shutdown).map(Reason::exit_code);
     }

@@ -43,6 +43,7 @@ pub use crate::config::configuration_table;
 pub use crate::error::CliError;
 
 use crate::config::paths;
+use crate::output::standard::warn_of_dropped_lines;
 use crate::output::{check_stdout, has_lost_output, write_stderr};
 use crate::shutdown::{self, Shutdown};
 use clap::error::ErrorKind;
@@ -200,6 +201,7 @@ pub fn main_with(protocols: ProtocolFactories) -> ExitCode {
 
     // A thread that still waits for a program has not dropped it.
     crate::program::end_all();
+    warn_of_dropped_lines();
     let exit_code = result.unwrap_or_else(|error| {
         let text = error.to_string();
         write_stderr(format_args!("error: {}", oversized::abbreviated(&text).unwrap_or(text)));

@@ -4,7 +4,7 @@ use crate::config::values;
 use crate::error::CliError;
 use crate::session::display::DisplayArguments;
 use crate::session::replay::Replay;
-use crate::session::{signals, start_runtime, thread_count};
+use crate::session::signals;
 use crate::shutdown::{Reason, Shutdown};
 use rumormill_scenario::Speed;
 use std::path::{Path, PathBuf};
@@ -49,9 +49,6 @@ pub(super) fn run(arguments: &ReplayArguments, shutdown: Shutdown) -> Result<Exi
     if let Some(path) = shiviz {
         return replay.export(path).map(|()| ExitCode::SUCCESS);
     }
-    // The runtime's threads handle signals, and this one plays.
-    let runtime = start_runtime(thread_count())?;
-    let _context = runtime.enter();
     signals::listen(shutdown.clone())?;
     let reason = match display.format_with(file == Path::new("-")) {
         Some(format) => replay.print(display, format, &shutdown),

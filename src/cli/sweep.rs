@@ -8,7 +8,7 @@ use crate::output::mixup::{self, Wanted};
 use crate::output::write_stderr;
 use crate::program::{ProgramArguments, Protocols};
 use crate::session::cluster::INTERRUPTED;
-use crate::session::{signals, start_runtime};
+use crate::session::signals;
 use crate::shutdown::{Reason, Shutdown};
 use crate::study::design::{Shard, Study};
 use crate::study::results;
@@ -139,9 +139,6 @@ pub(super) fn run(arguments: &SweepArguments, protocols: ProtocolFactories, shut
     let programs = Files::default().reads(arguments.programs.files());
     let inputs = presets.iter().fold(programs, |files, preset| files.reads_preset(&arguments.preset, preset));
     inputs.writes("--out", Some(&arguments.out)).replaces("--report", arguments.report.as_deref()).check(arguments.force)?;
-    // Only for signals.
-    let runtime = start_runtime(1)?;
-    let _context = runtime.enter();
     signals::listen(shutdown.clone())?;
     let protocols = Protocols::new(protocols, &arguments.programs, shutdown);
     if !study.add_protocols(&protocols, &shutdown.flag)? || shutdown.is_triggered() {

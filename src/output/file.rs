@@ -1,5 +1,6 @@
 //! Files that replace earlier ones. If that fails, as on a full disk, the earlier one stays as it was.
 
+use super::stream::Stream;
 use rumormill_node::util::escape_unprintable;
 use rumormill_scenario::recording::destination;
 use std::fs::File;
@@ -7,24 +8,34 @@ use std::io::{self, ErrorKind, Write};
 use std::path::{Path, PathBuf};
 use tempfile::NamedTempFile;
 
+/// An open file or stream.
+pub(crate) type Output = Box<dyn Write + Send>;
+
 /// Writes a file, or to a device or a pipe. Control characters are escaped as on standard output, because a terminal may show it.
 pub(crate) fn write(path: &Path, text: impl AsRef<str>) -> io::Result<()> {
     write_with(path, |file| unless_closed(file.write_all(escape_unprintable(text.as_ref()).as_bytes()))).map(drop)
 }
 
 /// The same with a function that writes. Returns the file, to which more can be added.
-pub(crate) fn write_with(path: &Path, write: impl FnOnce(&mut File) -> io::Result<()>) -> io::Result<File> {
-    let is_stream = destination::is_stream(path);
-    if !is_stream && path.is_file() {
+pub(crate) fn write_with(path: &Path, write: impl FnOnce(&mut dyn Write) -> io::Result<()>) -> io::Result<Output> {
+    if destination::is_stream(path) {
+        let mut stream = Stream::open(path)?;
+        write(&mut stream)?;
+        return Ok(Box::new(stream));
+    }
+    Ok(Box::new(write_file(path, |file| write(file))?))
+}
+
+fn write_file(path: &Path, write: impl FnOnce(&mut File) -> io::Result<()>) -> io::Result<File> {
+    if path.is_file() {
         match Replacement::new(path) {
             // Only the file can be written, not its directory.
             Err(error) if error.kind() == ErrorKind::PermissionDenied => {}
             new => return new?.finish(write),
         }
     }
-    let is_new = !is_stream && !path.exists();
-    let opened = if is_stream { destination::open(path) } else { File::create(path) };
-    let written = opened.and_then(|mut file| write(&mut file).map(|()| file));
+    let is_new = !path.exists();
+    let written = File::create(path).and_then(|mut file| write(&mut file).map(|()| file));
     if written.is_err() && is_new {
         // A part of a report is of no use.
         let _ = std::fs::remove_file(path);

@@ -1,7 +1,7 @@
 //! What the program writes for its user: standard output and standard error, the progress of long work, and result files.
 //!
 //! A closed pipe or terminal is no error. Output that is lost for another reason, such as a full disk, makes the program exit with 1.
-//! Files replace earlier ones by an atomic rename.
+//! Files replace earlier ones by an atomic rename. Whatever has a reader is a [`stream`], so that no reader can keep the program from ending.
 //!
 //! Text from files, peers and servers can contain escape sequences, so both streams get it with its control characters escaped.
 
@@ -11,31 +11,19 @@ pub(crate) mod junit;
 pub(crate) mod mixup;
 pub(crate) mod progress;
 pub(crate) mod report;
+pub(crate) mod standard;
+pub(crate) mod stream;
 pub(crate) mod time_zone;
 
 use rumormill_node::util::{escape_unprintable, lock};
+use standard::{Backpressure, to_stderr, to_stdout};
 use std::fmt;
-use std::io::{self, ErrorKind, IsTerminal, Write};
+use std::io::{self, ErrorKind, IsTerminal};
 use std::sync::Mutex;
-use std::sync::atomic::{AtomicBool, Ordering};
-
-static IS_TERMINAL_FROZEN: AtomicBool = AtomicBool::new(false);
-
-/// Discards all later output to the terminal. Call it if the terminal takes no output, because a write would never return.
-pub(crate) fn abandon_terminal() {
-    IS_TERMINAL_FROZEN.store(true, Ordering::Relaxed);
-}
-
-fn is_abandoned(stream: &impl IsTerminal) -> bool {
-    IS_TERMINAL_FROZEN.load(Ordering::Relaxed) && stream.is_terminal()
-}
 
 /// Like `eprintln!`, but does not panic if the terminal was closed.
 pub(crate) fn write_stderr(message: fmt::Arguments<'_>) {
-    let mut out = io::stderr();
-    if !is_abandoned(&out) {
-        let _ = writeln!(out, "{}", escape_unprintable(&message.to_string()));
-    }
+    to_stderr(&format!("{}\n", escape_unprintable(&message.to_string())));
 }
 
 /// Why output is missing, for example because a disk is full. The program then exits with 1.
@@ -75,10 +63,7 @@ pub(crate) fn write_document(text: &str) {
 }
 
 fn write_unchanged(text: &str) {
-    let mut out = io::stdout();
-    if !is_abandoned(&out) {
-        check_stdout(out.write_all(text.as_bytes()).and_then(|()| out.flush()));
-    }
+    check_stdout(to_stdout(text.as_bytes(), Backpressure::Wait));
 }
 
 /// Reports that standard output could not be written, except to a closed pipe.

@@ -1,9 +1,10 @@
 //! How much of a long command is done, on standard error.
 
+use super::standard::to_stderr;
 use super::write_stderr;
 use rumormill_scenario::state::progress_bar;
 use rumormill_scenario::values::format_duration;
-use std::io::{IsTerminal, Write, stderr};
+use std::io::{IsTerminal, stderr};
 use std::time::{Duration, Instant};
 
 /// Columns of the bar.
@@ -12,7 +13,7 @@ const BAR: usize = 20;
 /// Replaces the last line on a terminal. An empty text removes it, before others are printed.
 pub(crate) fn replace_line(text: &str) {
     if stderr().is_terminal() {
-        let _ = write!(stderr(), "\r{text}\x1b[K");
+        to_stderr(&format!("\r{text}\x1b[K"));
     }
 }
 

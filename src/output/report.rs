@@ -11,7 +11,6 @@ use rumormill_scenario::{Outcome, Plan};
 use serde::Serialize;
 use serde_json::json;
 use std::cmp::Reverse;
-use std::fs::File;
 use std::io::{self, BufWriter, IsTerminal, Write};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -97,12 +96,12 @@ impl ReportArguments {
     /// Writes the arrivals of a run, or adds them to those of earlier ones. The caller keeps the file `open` between runs.
     pub(crate) fn write_arrivals(
         &self,
-        open: &mut Option<File>,
+        open: &mut Option<file::Output>,
         write_run: impl FnOnce(&mut dyn Write) -> io::Result<()>,
     ) -> Result<(), CliError> {
         let Some(path) = &self.arrivals else { return Ok(()) };
         let header = if open.is_none() { format!("{ARRIVAL_COLUMNS}\n") } else { String::new() };
-        let write = |file: &mut File| {
+        let write = |file: &mut dyn Write| {
             let mut file = BufWriter::new(file);
             file::unless_closed(file.write_all(header.as_bytes()).and_then(|()| write_run(&mut file)).and_then(|()| file.flush()))
         };

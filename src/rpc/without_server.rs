@@ -29,6 +29,10 @@ impl RpcServer {
         match *self {}
     }
 
+    pub(crate) fn close(&self) {
+        match *self {}
+    }
+
     pub fn stop(self) {
         match self {}
     }

@@ -4,20 +4,20 @@ use super::log::{self, LogError, LogGuard};
 use super::{SnapshotSlot, signals};
 use crate::config::preferences;
 use crate::error::CliError;
-use crate::output::{abandon_terminal, write_stderr};
+use crate::output::standard::{Backpressure, Printer, abandon_terminal};
+use crate::output::write_stderr;
 use crate::shutdown::{Reason, Shutdown};
 use rumormill_node::util::lock;
 use rumormill_scenario::state::model::{LogLevel, UserCommand};
 use rumormill_scenario::state::{Format, LineTime, Lines, Names, RunInfo};
 use rumormill_ui::{GlyphSet, Options, ThemeName};
-use std::io::{self, BufWriter, IsTerminal, Stdout, Write};
+use std::io::{self, IsTerminal, Write};
 use std::path::Path;
 use std::sync::mpsc::{Receiver, RecvTimeoutError, Sender, channel};
 use std::thread;
 use std::time::Duration;
 
-/// How long to wait for the threads of a display. One that reads from a closed window or writes to a stopped pager may never
-/// return; it ends with the process.
+/// How long to wait for the dashboard's thread. On a frozen terminal it may never return, and ends with the process.
 const CLOSE_TIMEOUT: Duration = Duration::from_secs(1);
 
 #[derive(Debug, clap::Args)]
@@ -90,8 +90,8 @@ impl DisplayArguments {
     }
 
     /// Lines for standard output, with the events that a log with `--log-level` contains.
-    pub(crate) fn lines(&self, format: Format, run: &RunInfo) -> Lines<BufWriter<Stdout>> {
-        Lines::new(BufWriter::new(io::stdout()), format, Names::of_run(run))
+    pub(crate) fn lines(&self, format: Format, run: &RunInfo, backpressure: Backpressure) -> Lines<Printer> {
+        Lines::new(Printer::new(backpressure), format, Names::of_run(run))
             .with_level(self.line_level())
             .with_time(self.log_time, run.start)
     }
@@ -137,10 +137,9 @@ fn is_in_foreground() -> bool {
     true
 }
 
-/// Waits until all threads have ended that hold a sender, but not longer than [`CLOSE_TIMEOUT`], and restores the
-/// terminal.
-pub(crate) fn wait_for_threads(ended: &Receiver<()>) {
-    // Nothing is sent: this returns when the last guard is dropped.
+/// Waits until the dashboard has ended, but not longer than [`CLOSE_TIMEOUT`], and restores the terminal.
+pub(crate) fn wait_for_dashboard(ended: &Receiver<()>) {
+    // Nothing is sent: this returns when the guard is dropped.
     let _ = ended.recv_timeout(CLOSE_TIMEOUT);
     restore_terminal();
 }

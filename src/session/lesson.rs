@@ -1,6 +1,6 @@
 //! Shows the two runs of a lesson and its answer on the dashboard.
 
-use super::display::{configured_options, start_dashboard, wait_for_threads};
+use super::display::{configured_options, start_dashboard, wait_for_dashboard};
 use super::{SNAPSHOT_INTERVAL, SnapshotSlot};
 use crate::error::CliError;
 use crate::shutdown::{Reason, Shutdown};
@@ -40,6 +40,6 @@ pub(crate) fn show(runs: LessonRuns, theme: Option<ThemeName>, shutdown: &Shutdo
             shown = Instant::now();
         }
     }
-    wait_for_threads(&ended);
+    wait_for_dashboard(&ended);
     Ok(shutdown.reason().unwrap_or(Reason::Quit))
 }

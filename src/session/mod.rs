@@ -22,6 +22,8 @@ pub(crate) mod lesson;
 pub mod log;
 pub(crate) mod node;
 mod plan;
+mod printing;
+mod recording;
 pub(crate) mod replay;
 pub(crate) mod rpc;
 mod runtime;
@@ -34,23 +36,20 @@ pub(crate) use plan::SessionPlan;
 pub(crate) use runtime::{start_runtime, thread_count};
 
 use crate::error::CliError;
-use crate::output::{check_stdout, is_lost, report_lost_output, write_stderr};
+use crate::output::write_stderr;
 use crate::shutdown::{Reason, Shutdown};
-use display::{start_dashboard, wait_for_threads};
+use display::{start_dashboard, wait_for_dashboard};
+use printing::Printing;
+use recording::Recording;
 use rumormill_node::proto::{EventSink, Time};
 use rumormill_node::util::lock;
-use rumormill_scenario::recording::Recorder;
 use rumormill_scenario::state::model::{Abilities, LogLevel, Snapshot, UserCommand};
-use rumormill_scenario::state::{EventQueue, Format, Lines, RunEvent, RunInfo, affects_lines};
-use std::io::{self, Write};
+use rumormill_scenario::state::{EventQueue, Format, RunEvent, RunInfo, affects_lines};
 use std::sync::atomic::AtomicBool;
 use std::sync::mpsc::{Receiver, channel};
 use std::sync::{Arc, Mutex};
-use std::thread;
-use std::time::Duration;
+use std::thread::{self, JoinHandle};
 
-/// How long printed lines wait for others.
-const LINES_DELAY: Duration = Duration::from_millis(5);
 /// A run in virtual time waits while more than one part in this many of the queue for printed lines is filled, so that the rest can
 /// be printed before the end.
 const LINES_QUEUE_DIVISOR: usize = 64;
@@ -64,7 +63,7 @@ pub(crate) struct Outputs {
     lines: Option<Arc<EventQueue>>,
     /// The highest level of events in plain lines; `None` if all are printed.
     line_level: Option<LogLevel>,
-    recorder: Mutex<Option<Recorder>>,
+    recording: Mutex<Option<Recording>>,
 }
 
 impl Outputs {
@@ -75,7 +74,8 @@ impl Outputs {
             Some(level) => lines.sink_for(move |event| affects_lines(event, level)),
             None => lines.sink(),
         });
-        state.into_iter().chain(lines).chain(lock(&self.recorder).as_ref().map(Recorder::sink)).collect()
+        let recording = lock(&self.recording).as_ref().map(|recording| recording.recorder.sink());
+        state.into_iter().chain(lines).chain(recording).collect()
     }
 
     /// Publishes a change of the run that no node's event reports.
@@ -84,7 +84,7 @@ impl Outputs {
     }
 
     pub(crate) fn control_at(&self, at: Time, control: RunEvent) {
-        if let Some(recorder) = &*lock(&self.recorder) {
+        if let Some(Recording { recorder, .. }) = &*lock(&self.recording) {
             recorder.control(at, control.clone());
         }
         if let Some(lines) = &self.lines
@@ -98,7 +98,7 @@ impl Outputs {
 
     /// Blocks until all have processed so much that virtual time does not get ahead of them.
     pub(crate) fn wait_until_caught_up(&self, cancelled: &AtomicBool) {
-        if let Some(recorder) = &*lock(&self.recorder) {
+        if let Some(Recording { recorder, .. }) = &*lock(&self.recording) {
             recorder.wait_for_room(cancelled);
         }
         self.lines.iter().for_each(|lines| lines.wait_for_room(LINES_QUEUE_DIVISOR, cancelled));
@@ -110,8 +110,14 @@ impl Outputs {
 pub(crate) struct Session {
     pub info: RunInfo,
     pub outputs: Arc<Outputs>,
-    /// Disconnected when the last thread ends that uses the terminal.
-    ended: Option<Receiver<()>>,
+    /// `None` until [`Self::show`].
+    display: Option<DisplayThread>,
+}
+
+enum DisplayThread {
+    Lines(JoinHandle<()>),
+    /// Disconnected when the thread ends.
+    Dashboard(Receiver<()>),
 }
 
 impl Session {
@@ -122,13 +128,13 @@ impl Session {
         clock: RunClock,
         on_recording_failed: impl FnOnce(&str) + Send + 'static,
     ) -> Result<Self, CliError> {
-        let mut recorder = None;
+        let mut recording = None;
         if let Some(path) = plan.record {
-            let created = Recorder::create(path, &info, |warning| {
+            let created = Recording::create(path, &info, |warning| {
                 write_stderr(format_args!("warning: {warning}"));
                 on_recording_failed(warning);
             });
-            recorder = Some(created.map_err(|error| CliError::Runtime(format!("--record {}: {error}", path.display())))?);
+            recording = Some(created.map_err(|error| CliError::Runtime(format!("--record {}: {error}", path.display())))?);
         }
 
         let mut state = None;
@@ -138,8 +144,8 @@ impl Session {
 
         let lines = plan.format.is_some().then(|| clock.queue());
         let line_level = (plan.format == Some(Format::Plain)).then(|| plan.display.line_level());
-        let outputs = Outputs { clock, state, lines, line_level, recorder: Mutex::new(recorder) };
-        Ok(Self { info, outputs: Arc::new(outputs), ended: None })
+        let outputs = Outputs { clock, state, lines, line_level, recording: Mutex::new(recording) };
+        Ok(Self { info, outputs: Arc::new(outputs), display: None })
     }
 
     /// Starts the dashboard or prints lines, in threads, so that a slow terminal or pipe does not delay a node.
@@ -150,70 +156,48 @@ impl Session {
         on_command: impl Fn(UserCommand) + Send + 'static,
         shutdown: Shutdown,
     ) -> Result<(), CliError> {
-        let (guard, ended) = channel();
-        self.ended = Some(ended);
-
         if let Some((format, queue)) = plan.format.zip(self.outputs.lines.clone()) {
-            let lines = plan.display.lines(format, &self.info);
-            let info = self.info.clone();
+            let bar_columns = if format == Format::Plain { rumormill_ui::terminal_columns() } else { None };
+            let lines = plan.display.lines(format, &self.info, plan.backpressure).with_bar(bar_columns);
             let clock = self.outputs.clock.clone();
-            let survives = plan.survives_lost_lines;
-            let print = move || {
-                check_stdout(print_lines(lines, format, &info, &clock, &queue, survives));
+            let printing = Printing { lines, queue, clock, survives_lost_lines: plan.survives_lost_lines };
+
+            let info = self.info.clone();
+            let thread = thread::Builder::new().name("lines".into()).spawn(move || {
+                printing.run(&info);
                 shutdown.trigger(Reason::OutputClosed);
-                drop(guard);
-            };
-            thread::Builder::new().name("lines".into()).spawn(print).map_err(CliError::thread)?;
+            });
+            self.display = Some(DisplayThread::Lines(thread.map_err(CliError::thread)?));
         } else if let Some(state) = &self.outputs.state {
             let mut options = plan.display.dashboard_options()?;
             options.autoplay = plan.is_unattended;
             let slot = state.draw(&self.info, abilities, plan.display.log_level());
+
+            let (guard, ended) = channel();
             start_dashboard(options, slot, shutdown, guard, on_command).map_err(CliError::thread)?;
+            self.display = Some(DisplayThread::Dashboard(ended));
         }
         Ok(())
     }
 
     /// Ends everything after the last event, and restores the terminal. Returns the last state that the dashboard has shown.
     pub(crate) fn close(self, end: Time) -> Option<Arc<Snapshot>> {
-        let Outputs { state, lines, recorder, .. } = &*self.outputs;
-        if let Some(Err(problem)) = lock(recorder).take().map(|recorder| recorder.finish(end)) {
-            report_lost_output(format!("the recording is incomplete: {problem}"));
+        let Outputs { state, lines, recording, .. } = &*self.outputs;
+        if let Some(lines) = lines {
+            lines.close();
         }
-        lines.iter().for_each(|lines| lines.close());
         let last = state.as_ref().and_then(|state| state.close());
-        self.ended.iter().for_each(wait_for_threads);
-        last
-    }
-}
 
-/// Prints until the run has ended or the reader has closed the pipe. If it `survives` lost lines, the others are printed.
-fn print_lines(
-    lines: Lines<impl Write>,
-    format: Format,
-    run: &RunInfo,
-    clock: &RunClock,
-    queue: &EventQueue,
-    survives: bool,
-) -> io::Result<()> {
-    let check = |result: io::Result<()>| {
-        if survives && result.as_ref().is_err_and(is_lost) {
-            check_stdout(result);
-            return Ok(());
+        // The recording comes first, because the reader of the lines may take any time.
+        if let Some(recording) = lock(recording).take() {
+            recording.finish(end);
         }
-        result
-    };
-    let mut lines = lines.with_bar(rumormill_ui::terminal_columns().filter(|_| format == Format::Plain));
-    check(lines.introduce(run))?;
-    loop {
-        // Read before the queue is drained, so that events from before the end are printed.
-        let last = queue.is_closed();
-        if queue.wait(SNAPSHOT_INTERVAL) {
-            // Waking up for each event would slow down a simulation.
-            queue.wait_for_batch(LINES_DELAY);
+        match self.display {
+            // It fails only after a panic.
+            Some(DisplayThread::Lines(thread)) => drop(thread.join()),
+            Some(DisplayThread::Dashboard(ended)) => wait_for_dashboard(&ended),
+            None => {}
         }
-        check(lines.drain(queue, clock.lead()))?;
-        if last || lines.is_closed {
-            return Ok(());
-        }
+        last
     }
 }

@@ -1,6 +1,7 @@
 //! Who follows a run, and what that asks of it.
 
 use super::display::DisplayArguments;
+use crate::output::standard::Backpressure;
 use rumormill_scenario::state::Format;
 use rumormill_scenario::state::model::LogLevel;
 use std::path::Path;
@@ -11,6 +12,7 @@ pub(crate) struct SessionPlan<'a> {
     pub display: &'a DisplayArguments,
     /// The format of the printed lines; `None`: there is a dashboard.
     pub format: Option<Format>,
+    pub backpressure: Backpressure,
     pub record: Option<&'a Path>,
     /// Something besides the dashboard reads the state of the run, such as an RPC server or a node's journal.
     pub has_state_readers: bool,
@@ -26,6 +28,7 @@ impl<'a> SessionPlan<'a> {
         Self {
             display,
             format: display.format(),
+            backpressure: Backpressure::Drop,
             record,
             has_state_readers: false,
             survives_lost_lines: false,

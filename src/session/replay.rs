@@ -1,10 +1,11 @@
 //! Plays a recording: on the dashboard, as lines, or into a log for ShiViz.
 
-use super::display::{DisplayArguments, start_dashboard, wait_for_threads};
+use super::display::{DisplayArguments, start_dashboard, wait_for_dashboard};
 use super::{SNAPSHOT_INTERVAL, SnapshotSlot};
 use crate::error::CliError;
 use crate::output::mixup::{self, Wanted};
 use crate::output::report::{self, write_error};
+use crate::output::standard::Backpressure;
 use crate::output::{is_lost, write_stderr, write_stdout};
 use crate::shutdown::{Reason, Shutdown};
 use flate2::bufread::MultiGzDecoder;
@@ -79,7 +80,7 @@ impl<'a> Replay<'a> {
             Err(RecordingError::Write(_)) => return Ok(()),
             exported => exported.map_err(failed)?,
         };
-        warn_of_unknown_events(&reader);
+        warn_of_skipped_lines(&reader);
         write_stderr(format_args!("wrote {count} events; upload the file to ShiViz"));
         Ok(())
     }
@@ -88,7 +89,7 @@ impl<'a> Replay<'a> {
     pub(crate) fn print(&self, display: &DisplayArguments, format: Format, shutdown: &Shutdown) -> Result<Reason, CliError> {
         let failed = |error: RecordingError| recording_error(self.file, &error);
         let mut reader = Reader::open(self.path()).map_err(failed)?;
-        let mut lines = display.lines(format, &reader.run);
+        let mut lines = display.lines(format, &reader.run, Backpressure::Wait);
         let start = reader.run.start;
         lines.introduce(&reader.run).map_err(output_error)?;
         let (started, at) = (Instant::now(), self.at);
@@ -136,7 +137,7 @@ impl<'a> Replay<'a> {
         if lost > 0 {
             write_stderr(format_args!("warning: {lost} events are missing because they arrived too fast to be recorded"));
         }
-        warn_of_unknown_events(&reader);
+        warn_of_skipped_lines(&reader);
         if let Some(line) = reader.invalid_line {
             write_stderr(format_args!("warning: line {line} of the recording is invalid, so the rest is not played"));
         } else if reader.is_truncated {
@@ -162,6 +163,11 @@ impl<'a> Replay<'a> {
         let (sender, commands) = mpsc::channel();
         // The player may have ended already.
         let on_command = move |command| drop(sender.send(command));
+        #[cfg(unix)]
+        if self.file == Path::new("-") {
+            // The recording has used up standard input, so the keys have to come from the terminal itself.
+            rustix::stdio::dup2_stdin(io::stdout()).map_err(|error| CliError::Runtime(format!("cannot read keys: {error}")))?;
+        }
         let (guard, ended) = mpsc::channel();
         start_dashboard(display.dashboard_options()?, slot.clone(), shutdown.clone(), guard, on_command)
             .map_err(CliError::thread)?;
@@ -169,7 +175,7 @@ impl<'a> Replay<'a> {
         if played.is_err() {
             shutdown.trigger(Reason::DashboardFailed);
         }
-        wait_for_threads(&ended);
+        wait_for_dashboard(&ended);
         print_summary(&lock(&slot));
         played.map_err(failed)?;
         Ok(shutdown.reason().unwrap_or(Reason::Quit))
@@ -198,6 +204,9 @@ fn unpack(path: &Path) -> Result<Option<NamedTempFile>, CliError> {
     match io::copy(&mut text, &mut file) {
         // The recording was cut off. It is played up to there.
         Err(error) if error.kind() == io::ErrorKind::UnexpectedEof => {}
+        Err(error) if is_compressed && error.kind() == io::ErrorKind::InvalidInput => {
+            write_stderr(format_args!("warning: the recording is damaged ({error}), so lines may be wrong or missing"));
+        }
         copied => drop(copied.map_err(failed)?),
     }
     Ok(Some(file))
@@ -207,10 +216,14 @@ fn print_summary(last: &Snapshot) {
     write_stdout(&format!("\n{}\n", replay_summary(last)));
 }
 
-fn warn_of_unknown_events(reader: &Reader) {
+fn warn_of_skipped_lines(reader: &Reader) {
     if reader.unknown_events > 0 {
         let events = plural(reader.unknown_events, "event", "events");
         write_stderr(format_args!("warning: skipped {events} that only a newer version of rumormill knows"));
+    }
+    if reader.oversized_lines > 0 {
+        let lines = plural(reader.oversized_lines, "oversized line", "oversized lines");
+        write_stderr(format_args!("warning: skipped {lines} of the recording"));
     }
 }
 

@@ -1,6 +1,7 @@
 //! Signals: the first one shuts down gracefully, the second one exits immediately.
 
 use super::display::restore_terminal;
+use super::start_runtime;
 use crate::error::CliError;
 use crate::shutdown::{Reason, Shutdown};
 #[cfg(unix)]
@@ -24,8 +25,14 @@ const SAME_REQUEST: Duration = Duration::from_millis(100);
 #[cfg(unix)]
 static RESUME_COUNT: (Mutex<u64>, Condvar) = (Mutex::new(0), Condvar::new());
 
-/// Handles the signals that end a program, while the runtime lives. Must be called within the runtime.
+/// Handles the signals that end a program, until the process ends.
+///
+/// They get a runtime of their own. Once a signal has had a handler, it's ignored without one, and the last output can still block
+/// after a command has dropped its runtime.
 pub(crate) fn listen(shutdown: Shutdown) -> Result<(), CliError> {
+    let runtime = Box::leak(Box::new(start_runtime(1)?));
+    let _context = runtime.enter();
+
     let first = OnceLock::new();
     handle_end_signals(move |number| {
         let now = Instant::now();

@@ -22,7 +22,7 @@ pub(crate) struct Results {
     path: PathBuf,
     file: File,
     /// The pipe or device that gets a copy of each row, if the path names one.
-    stream: Option<File>,
+    stream: Option<output::file::Output>,
     header: String,
     /// The position behind the last row.
     end: u64,

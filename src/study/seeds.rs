@@ -5,6 +5,7 @@ use super::runs::{self, FinishedRun};
 use super::seed_list::Seeds;
 use super::seeds_summary;
 use crate::error::CliError;
+use crate::output::file::Output;
 use crate::output::progress::replace_line;
 use crate::output::{report, write_stderr, write_stdout};
 use crate::session::cluster::{ClusterPlan, ClusterSettings, backend_for_seed, exit_code};
@@ -14,7 +15,6 @@ use rumormill_scenario::state::Format;
 use rumormill_scenario::values::format::plural;
 use rumormill_scenario::{Outcome, Preset, RunListener};
 use std::collections::BTreeMap;
-use std::fs::File;
 use std::num::NonZeroUsize;
 use std::process::ExitCode;
 use std::sync::Arc;
@@ -99,7 +99,7 @@ struct Results<'a> {
     stops_at_failure: bool,
     reports: Vec<RunReport>,
     junit_suites: Vec<String>,
-    arrivals: Option<File>,
+    arrivals: Option<Output>,
     /// Runs without a result, because their program was killed.
     killed: u64,
     failed_seeds: Vec<u64>,

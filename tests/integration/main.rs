@@ -42,6 +42,7 @@ mod replay;
 mod results;
 mod resumed_cluster;
 mod scripting;
+mod slow_readers;
 mod stop;
 mod stopped_nodes;
 mod stored_chain;

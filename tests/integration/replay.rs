@@ -1,6 +1,7 @@
 //! `rumormill replay` prints the lines of the recorded run, and explains why a file cannot be played.
 
 use crate::common::TIMEOUT;
+use crate::common::background::output_of;
 use predicates::prelude::*;
 use predicates::str::contains;
 use rumormill_node::chain::NodeId;
@@ -178,4 +179,30 @@ fn replay_begins_at_a_moment() {
     let file = file.to_str().unwrap();
     replay(&[file, "--headless", "--at", "0:01"]).code(0).stdout(contains("the disk is slow").and(contains("mined").not()));
     replay(&[file, "--at", "1:75"]).code(2).stderr(contains("as in 1:10 or 70s"));
+}
+
+#[test]
+fn oversized_line_is_skipped_with_a_warning() {
+    let directory = tempfile::tempdir().unwrap();
+    let file = record(directory.path());
+    let large = format!(r#"{{"t":0,"n":0,"e":{{"event":"warning","text":"{}"}}}}"#, "x".repeat(4 << 20));
+    let text = std::fs::read_to_string(&file).unwrap().replacen('\n', &format!("\n{large}\n"), 1);
+    std::fs::write(&file, text).unwrap();
+
+    replay(&[file.to_str().unwrap(), "--headless"]).code(0).stdout(live(Format::Plain)).stderr(contains("1 oversized line"));
+}
+
+#[test]
+fn recording_named_gz_is_compressed_and_plays_despite_a_bad_checksum() {
+    let directory = tempfile::tempdir().unwrap();
+    output_of(directory.path(), "cluster hello --engine simulation --duration 20s --record run.jsonl.gz");
+    let whole = output_of(directory.path(), "replay run.jsonl.gz");
+    let file = directory.path().join("run.jsonl.gz");
+    let mut bytes = std::fs::read(&file).unwrap();
+    std::io::read_to_string(flate2::read::GzDecoder::new(&bytes[..])).expect("a complete gzip file");
+
+    let checksum = bytes.len() - 8;
+    bytes[checksum] ^= 1;
+    std::fs::write(&file, bytes).unwrap();
+    replay(&[file.to_str().unwrap()]).code(0).stdout(whole).stderr(contains("the recording is damaged"));
 }

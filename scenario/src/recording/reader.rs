@@ -34,6 +34,8 @@ pub struct Reader {
     pub invalid_line: Option<u64>,
     /// How many lines were skipped, because only a newer version knows their kind of event.
     pub unknown_events: u64,
+    /// How many lines were skipped, because they are too large to hold in memory.
+    pub oversized_lines: u64,
     /// Set if the last line is a long list. `line` is then the same control without any items.
     unread_list: Option<UnreadList>,
     /// Whether long texts are cut off.
@@ -88,6 +90,7 @@ impl Reader {
             is_truncated: false,
             invalid_line: None,
             unknown_events: 0,
+            oversized_lines: 0,
             unread_list: None,
             shortens_texts: false,
         };
@@ -188,8 +191,11 @@ impl Reader {
         if let Some((list, head)) = List::of(&self.line) {
             self.unread_list = Some(UnreadList { list, head, offset: self.position.offset + head as u64 });
             self.line = List::line(&self.line[..head], b"");
+        } else if let Some(line) = stand_in(&self.line, number) {
+            self.line = line;
+            self.oversized_lines += 1;
         } else {
-            self.line = stand_in(&self.line, number).unwrap_or_else(|| INVALID_LINE.to_vec());
+            self.line = INVALID_LINE.to_vec();
         }
         Ok(length)
     }

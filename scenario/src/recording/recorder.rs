@@ -13,6 +13,7 @@ use std::sync::atomic::AtomicBool;
 use std::sync::mpsc::{self, Receiver};
 use std::sync::{Arc, Mutex, OnceLock};
 use std::thread;
+use std::time::Duration;
 
 /// Records a run. When it is dropped or [finished](Recorder::finish), it writes the queued lines.
 pub struct Recorder {
@@ -30,11 +31,23 @@ impl Recorder {
     /// # Errors
     /// If the file exists or cannot be created, or if the header cannot be written.
     pub fn create(path: &Path, run: &RunInfo, on_failure: impl FnOnce(&str) + Send + 'static) -> io::Result<Self> {
-        let file = destination::open(path)?;
+        Self::with_writer(Box::new(destination::open(path)?), path, run, on_failure)
+    }
+
+    /// The same for a destination that is open already, and that warnings call `path`. It's dropped after the last line.
+    ///
+    /// # Errors
+    /// If the header cannot be written.
+    pub fn with_writer(
+        out: Box<dyn Write + Send>,
+        path: &Path,
+        run: &RunInfo,
+        on_failure: impl FnOnce(&str) + Send + 'static,
+    ) -> io::Result<Self> {
         let path = path.display().to_string();
         let on_failure =
             move |reason: &str| on_failure(&format!("the recording {path} ends here: {reason}; the run continues without it"));
-        Self::start(file, run, on_failure, QUEUE_LINES)
+        Self::start(out, run, on_failure, QUEUE_LINES)
     }
 
     pub(super) fn start<W: Write + Send + 'static>(
@@ -52,6 +65,8 @@ impl Recorder {
         let end_of_run = Arc::clone(&end);
         thread::Builder::new().name("recorder".into()).spawn(move || {
             let result = writer.run(&end_of_run).map_err(|error| writer.fail(&error, on_failure));
+            // A compressor writes its last bytes only now.
+            drop(writer);
             // The receiver may have timed out.
             let _ = sender.send(result);
         })?;
@@ -90,13 +105,21 @@ impl Recorder {
     /// # Errors
     /// Why the recording ended early.
     pub fn finish(self, at: Time) -> Result<(), String> {
-        self.end.get_or_init(|| at);
-        self.close()
+        self.finish_within(at, FINISH_TIMEOUT)
     }
 
-    fn close(&self) -> Result<(), String> {
+    /// The same with another timeout.
+    ///
+    /// # Errors
+    /// Why the recording ended early.
+    pub fn finish_within(self, at: Time, timeout: Duration) -> Result<(), String> {
+        self.end.get_or_init(|| at);
+        self.close(timeout)
+    }
+
+    fn close(&self, timeout: Duration) -> Result<(), String> {
         self.queue.close();
-        let result = self.result.recv_timeout(FINISH_TIMEOUT);
+        let result = self.result.recv_timeout(timeout);
         result.unwrap_or_else(|_| Err("the disk did not accept the last lines in time".to_owned()))
     }
 }
@@ -104,7 +127,7 @@ impl Recorder {
 impl Drop for Recorder {
     fn drop(&mut self) {
         if !self.queue.is_closed() {
-            let _ = self.close();
+            let _ = self.close(FINISH_TIMEOUT);
         }
     }
 }
@@ -151,6 +174,10 @@ impl<W: Write> Writer<W> {
     }
 
     fn flush(&mut self) -> io::Result<()> {
+        // A compressor would add an empty block.
+        if self.buffer.is_empty() {
+            return Ok(());
+        }
         self.out.write_all(&self.buffer)?;
         self.out.flush()?;
         self.buffer.clear();
@@ -176,7 +203,6 @@ mod tests {
     use crate::state::limits::QUEUE_RESERVE;
     use rumormill_node::proto::{ConnectionId, Event, NodeEvent};
     use std::sync::mpsc::{Sender, channel};
-    use std::time::Duration;
 
     const START: Time = Time(1_000_000);
 

@@ -120,9 +120,14 @@ impl RpcServer {
         *lock(&self.binding.directory) = None;
     }
 
+    /// Closes all connections, but keeps the files by which commands find this process.
+    pub(crate) fn close(&self) {
+        self.stop.send_replace(true);
+    }
+
     /// Closes all connections.
     pub fn stop(self) {
-        self.stop.send_replace(true);
+        self.close();
         self.withdraw();
     }
 }

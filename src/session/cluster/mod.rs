@@ -61,11 +61,16 @@ pub(crate) fn run(settings: &ClusterSettings<'_>, preset: &Preset, shutdown: &Sh
 
     let result = cluster.serve(&plan, &site, shutdown);
 
-    cluster.stop();
+    let server = cluster.stop();
     if settings.protocols.has_failed_to_start() {
         site.abandon();
     }
-    verdict::report(settings, &plan, &result, shutdown)
+
+    let exit_code = verdict::report(settings, &plan, &result, shutdown);
+    if let Some(server) = server {
+        server.withdraw();
+    }
+    exit_code
 }
 
 /// The backend for one of several seeds, which has neither a data directory nor ports of its own.

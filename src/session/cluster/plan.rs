@@ -1,6 +1,7 @@
 //! Turns a cluster's settings and preset into a plan, without any I/O.
 
 use super::ClusterSettings;
+use crate::output::standard::Backpressure;
 use crate::session::SessionPlan;
 use crate::session::cluster_directory::for_later_runs;
 use rumormill_node::proto::Time;
@@ -23,6 +24,7 @@ impl<'a> ClusterPlan<'a> {
     pub(super) fn first_run(settings: &ClusterSettings<'a>, preset: &Preset) -> Self {
         let session = SessionPlan {
             has_state_readers: settings.rpc.is_some(),
+            backpressure: if preset.engine == EngineKind::Simulation { Backpressure::Wait } else { Backpressure::Drop },
             is_unattended: settings.duration.is_some(),
             ..settings.session
         };

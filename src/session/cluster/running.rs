@@ -88,15 +88,17 @@ impl RunningCluster {
         RunResult { outcome, checker, length: self.backend.elapsed() }
     }
 
-    pub(super) fn stop(mut self) {
+    /// Returns the closed server, by which `rumormill stop` still finds a process that is waiting for the reader of its output.
+    pub(super) fn stop(mut self) -> Option<RpcServer> {
         // The runner has ended, so the server has nobody left to pass its calls to.
-        if let Some(server) = self.rpc {
-            server.stop();
+        if let Some(server) = &self.rpc {
+            server.close();
         }
         self.backend.stop();
 
         let end = self.session.info.start + self.backend.elapsed();
         self.session.close(end);
+        self.rpc
     }
 }
 

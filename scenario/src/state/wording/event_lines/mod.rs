@@ -130,6 +130,16 @@ pub struct Lines<W> {
     bar_columns: Option<usize>,
     /// The node whose bar is in the last line.
     bar: Option<u32>,
+    /// The dropped lines that the output doesn't mention yet.
+    gap: Gap,
+    /// The dropped lines before that gap.
+    dropped: u64,
+}
+
+#[derive(Default)]
+struct Gap {
+    lines: u64,
+    end: Time,
 }
 
 impl<W: Write> Lines<W> {
@@ -145,6 +155,8 @@ impl<W: Write> Lines<W> {
             syncs: Syncs::default(),
             bar_columns: None,
             bar: None,
+            gap: Gap::default(),
+            dropped: 0,
         }
     }
 
@@ -194,15 +206,18 @@ impl<W: Write> Lines<W> {
         if let Some(bar) = self.bar_of(event) {
             return self.draw_bar(event.node, &bar);
         }
-        if self.syncs.hides(event) {
-            return Ok(());
-        }
+        self.event_line(event).map_or(Ok(()), |line| self.print(&line))
+    }
 
-        let line = match self.format {
+    /// The line of an event without a line feed; `None` if it is omitted.
+    fn event_line(&mut self, event: &NodeEvent) -> Option<String> {
+        if self.syncs.hides(event) {
+            return None;
+        }
+        match self.format {
             Format::Plain => self.event_text(event),
             Format::Json => json_line(event, &self.names),
-        };
-        line.map_or(Ok(()), |line| self.print(&line))
+        }
     }
 
     /// The bar that is drawn in place of an event's line.
@@ -233,19 +248,18 @@ impl<W: Write> Lines<W> {
         }
     }
 
-    /// Takes new names of nodes, and prints notes, faults, failures, and that a node is down.
-    fn control(&mut self, at: Time, control: &RunEvent) -> std::io::Result<()> {
+    /// Takes new names of nodes, and returns the line for a note, a fault, a failure, or a node that is down.
+    fn control_line(&mut self, at: Time, control: &RunEvent) -> Option<String> {
         match control {
             RunEvent::Named { node, name } => self.names.set_name(*node, name),
             RunEvent::PeerNames { names } => self.names.set_peers(names),
             _ => {}
         }
 
-        let line = match self.format {
+        match self.format {
             Format::Plain => self.control_text(at, control),
             Format::Json => json_control(at, control, &self.names),
-        };
-        line.map_or(Ok(()), |line| self.print(&line))
+        }
     }
 
     /// The text line of a control without a line feed; `None` if it is not printed.
@@ -279,26 +293,62 @@ impl<W: Write> Lines<W> {
     pub fn line(&mut self, line: &Record) -> std::io::Result<()> {
         match line {
             Record::Event(event) => self.write(event),
-            Record::Control { at, control } => self.control(*at, control),
+            Record::Control { at, control } => self.control_line(*at, control).map_or(Ok(()), |line| self.print(&line)),
         }
     }
 
-    /// Prints all that is in a queue, with times that are earlier by `lead`. If events were dropped, a line shows their number
-    /// (JSON: `"event":"events-lost"` with `count`).
+    /// Prints all that is in a queue, with times that are earlier by `lead`. Where lines were dropped, a line shows their number
+    /// (JSON: `"event":"events-lost"` with `count`), whatever the level.
     pub fn drain(&mut self, queue: &EventQueue, lead: Duration) -> std::io::Result<()> {
-        let mut lines = Vec::new();
-        let lost = queue.drain(&mut lines);
-        lines.iter_mut().for_each(|line| line.set_back(lead));
-        lines.iter().try_for_each(|line| self.line(line))?;
-        if lost > 0 && self.prints(LogLevel::Warn) {
-            let last = lines.last().map_or(Time::default(), Record::at);
-            let at = json_time(last);
-            self.print(&match self.format {
-                Format::Json => json!({ "at": at, "event": "events-lost", "count": lost }).to_string(),
-                Format::Plain => format!("{at} warning: {lost} events arrived faster than they could be printed"),
-            })?;
+        self.print_gap()?;
+        for record in self.take(queue, lead) {
+            self.line(&record)?;
         }
+        self.print_gap()?;
         self.flush()
+    }
+
+    /// Drops and counts the lines of all that is in a queue, for a reader that has fallen behind.
+    pub fn discard(&mut self, queue: &EventQueue, lead: Duration) {
+        for record in self.take(queue, lead) {
+            let line = match &record {
+                Record::Event(event) => {
+                    self.learn(event);
+                    self.event_line(event)
+                }
+                Record::Control { at, control } => self.control_line(*at, control),
+            };
+            self.gap.lines += u64::from(line.is_some());
+        }
+    }
+
+    /// How many lines were dropped in all. An event that didn't fit into its queue counts as one.
+    pub fn dropped(&self) -> u64 {
+        self.dropped + self.gap.lines
+    }
+
+    fn take(&mut self, queue: &EventQueue, lead: Duration) -> Vec<Record> {
+        let mut records = Vec::new();
+        self.gap.lines += queue.drain(&mut records);
+        for record in &mut records {
+            record.set_back(lead);
+            self.gap.end = record.at();
+        }
+        records
+    }
+
+    fn print_gap(&mut self) -> std::io::Result<()> {
+        let Gap { lines, end } = std::mem::take(&mut self.gap);
+        if lines == 0 {
+            return Ok(());
+        }
+
+        self.dropped += lines;
+        let at = json_time(end);
+        self.print(&match self.format {
+            Format::Json => json!({ "at": at, "event": "events-lost", "count": lines }).to_string(),
+            Format::Plain => format!("{at} warning: {lines} events arrived faster than they could be printed"),
+        })
     }
 
     pub fn flush(&mut self) -> std::io::Result<()> {

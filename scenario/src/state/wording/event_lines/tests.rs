@@ -387,3 +387,24 @@ fn number_of_dropped_events_is_printed() {
         queue.push(node_event(Event::Stopped));
     }
 }
+
+#[test]
+fn dropped_lines_are_counted_where_they_are_missing() {
+    let queue = EventQueue::new();
+    let warning = |text: &str| NodeEvent { at: Time(0), node: 0, event: Event::Warning { text: text.to_owned() } };
+    let mut out = Vec::new();
+    let mut lines = Lines::new(&mut out, Format::Json, Names::of_run(&RunInfo::default()));
+
+    queue.push(warning("one"));
+    queue.push(NodeEvent { event: Event::Mining { height: 1, difficulty: 1 }, ..warning("has no line") });
+    queue.push(warning("two"));
+    lines.discard(&queue, Duration::ZERO);
+    queue.push(warning("three"));
+    lines.drain(&queue, Duration::ZERO).unwrap();
+    assert_eq!(lines.dropped(), 2);
+
+    let text = String::from_utf8(out).unwrap();
+    let [gap, last] = text.lines().collect::<Vec<_>>()[..] else { panic!("{text}") };
+    assert!(gap.ends_with(r#""event":"events-lost","count":2}"#), "{gap}");
+    assert!(last.contains("three"), "{last}");
+}

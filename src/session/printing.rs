@@ -1,0 +1,60 @@
+//! Prints the events of a run as lines, in a thread of its own.
+
+use super::{RunClock, SNAPSHOT_INTERVAL};
+use crate::output::standard::{Printer, count_dropped_lines, is_stdout_congested};
+use crate::output::{check_stdout, is_lost};
+use rumormill_scenario::state::{EventQueue, Lines, RunInfo};
+use std::io;
+use std::sync::Arc;
+use std::time::Duration;
+
+/// How long printed lines wait for others.
+const LINES_DELAY: Duration = Duration::from_millis(5);
+
+pub(super) struct Printing {
+    pub lines: Lines<Printer>,
+    pub queue: Arc<EventQueue>,
+    pub clock: RunClock,
+    /// Printing goes on after a line couldn't be written, as on a full disk.
+    pub survives_lost_lines: bool,
+}
+
+impl Printing {
+    /// Returns once the reader has taken the run's last line, has closed the pipe, or has been abandoned.
+    pub(super) fn run(mut self, run: &RunInfo) {
+        check_stdout(self.print_all(run));
+        count_dropped_lines(self.lines.dropped());
+    }
+
+    fn print_all(&mut self, run: &RunInfo) -> io::Result<()> {
+        let introduced = self.lines.introduce(run);
+        self.check(introduced)?;
+
+        loop {
+            // Read before the queue is drained, so that events from before the end are printed.
+            let is_last = self.queue.is_closed();
+            if self.queue.wait(SNAPSHOT_INTERVAL) {
+                // Waking up for each event would slow down a simulation.
+                self.queue.wait_for_batch(LINES_DELAY);
+            }
+
+            if is_stdout_congested() && !is_last {
+                self.lines.discard(&self.queue, self.clock.lead());
+                continue;
+            }
+            let printed = self.lines.drain(&self.queue, self.clock.lead());
+            self.check(printed)?;
+            if is_last || self.lines.is_closed {
+                return Ok(());
+            }
+        }
+    }
+
+    fn check(&self, result: io::Result<()>) -> io::Result<()> {
+        if self.survives_lost_lines && result.as_ref().is_err_and(is_lost) {
+            check_stdout(result);
+            return Ok(());
+        }
+        result
+    }
+}

@@ -1,0 +1,40 @@
+//! The recording of a session, in a file or a stream.
+
+use crate::output::report_lost_output;
+use crate::output::stream::Stream;
+use flate2::Compression;
+use flate2::write::GzEncoder;
+use rumormill_node::proto::Time;
+use rumormill_scenario::recording::limits::FINISH_TIMEOUT;
+use rumormill_scenario::recording::{Recorder, destination};
+use rumormill_scenario::state::RunInfo;
+use std::io::{self, Write};
+use std::path::Path;
+use std::time::Duration;
+
+pub(super) struct Recording {
+    pub recorder: Recorder,
+    /// How long the last lines may take. A stream decides by itself when to give up on its reader.
+    timeout: Duration,
+}
+
+impl Recording {
+    /// Compresses the recording if its name ends in `.gz`. `on_failure` gets a warning if it ends early.
+    pub(super) fn create(path: &Path, run: &RunInfo, on_failure: impl FnOnce(&str) + Send + 'static) -> io::Result<Self> {
+        let is_stream = destination::is_stream(path);
+        let mut out: Box<dyn Write + Send> =
+            if is_stream { Box::new(Stream::open(path)?) } else { Box::new(destination::open(path)?) };
+        if path.extension().is_some_and(|extension| extension.eq_ignore_ascii_case("gz")) {
+            out = Box::new(GzEncoder::new(out, Compression::fast()));
+        }
+
+        let recorder = Recorder::with_writer(out, path, run, on_failure)?;
+        Ok(Self { recorder, timeout: if is_stream { Duration::MAX } else { FINISH_TIMEOUT } })
+    }
+
+    pub(super) fn finish(self, end: Time) {
+        if let Err(problem) = self.recorder.finish_within(end, self.timeout) {
+            report_lost_output(format!("the recording is incomplete: {problem}"));
+        }
+    }
+}
