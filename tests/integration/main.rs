@@ -17,6 +17,7 @@ mod foreign_text;
 mod fuzz;
 mod guesses;
 mod joined_node;
+mod keyboard;
 mod killed_sync;
 mod lessons;
 mod lookup;

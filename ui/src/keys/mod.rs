@@ -330,6 +330,11 @@ impl KeyBinding {
         self.scope == Scope::Stage && other.scope != Scope::Stage && !other.is_custom
     }
 
+    /// The key that the footer shows, for a binding that has any.
+    pub(crate) fn main_key(&self, mode: InputMode) -> Key {
+        if self.action == Action::Quit && mode == InputMode::Help { CONTROL_C } else { self.keys[0] }
+    }
+
     /// All keys as one text: `↑ k`.
     pub(crate) fn key_labels(&self, set: GlyphSet) -> String {
         let labels: Vec<_> = self.keys.iter().map(|key| key.label(set)).collect();
@@ -425,7 +430,11 @@ impl KeyMap {
             let is_users = first.scope == Scope::Stage && !first.is_custom && later.is_custom;
             if later.overrides(first) || is_users { later } else { first }
         });
-        winner.map(|binding| binding.action)
+        match winner?.action {
+            // People leave a help page as they leave a pager, and don't expect that to stop their node.
+            Action::Quit if mode == InputMode::Help && key != CONTROL_C => Some(Action::Back),
+            action => Some(action),
+        }
     }
 
     /// The first key of an action that the run supports.

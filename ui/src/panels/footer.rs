@@ -98,7 +98,7 @@ pub(crate) fn keys(ctx: &mut RenderContext<'_>, area: Rect, mode: InputMode, pop
         None => enabled().filter(|binding| binding.in_footer).filter(has_use).collect(),
     };
     let hints: Vec<&[&KeyBinding]> = bindings.chunk_by(|a, b| a.name == b.name).collect();
-    let (label, separator) = (|binding: &KeyBinding| binding.keys[0].label(set), set.choose("", "/"));
+    let (label, separator) = (|binding: &KeyBinding| binding.main_key(mode).label(set), set.choose("", "/"));
     let columns = |group: &[&KeyBinding]| {
         let labels: Vec<String> = group.iter().map(|binding| label(binding)).collect();
         width(&labels.join(separator)) + 1 + name(group[0]).len() + gap

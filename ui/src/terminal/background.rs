@@ -16,6 +16,8 @@ const QUESTION: &[u8] = b"\x1b]11;?\x1b\\";
 pub(super) const WAIT: Duration = Duration::from_millis(150);
 /// Longest pause within an answer. After that, characters are keys again.
 const MAX_PAUSE: Duration = Duration::from_secs(3);
+/// How long an answer is expected. Some terminals never give one.
+const MAX_DELAY: Duration = Duration::from_secs(6);
 
 /// Asks, unless the user has chosen a theme or the answer would be of no use. Returns whether it has.
 pub(super) fn ask(options: &Options) -> io::Result<bool> {
@@ -50,10 +52,15 @@ pub(super) struct Answers {
     last_event: Option<Instant>,
     /// The background that the terminal has told, until it is taken.
     pub(super) background: Option<Rgb>,
-    has_answered: bool,
+    /// When the terminal was asked, until it answers.
+    asked: Option<Instant>,
 }
 
 impl Answers {
+    pub(super) fn expect(&mut self, asked: Instant) {
+        self.asked = Some(asked);
+    }
+
     /// Returns the event, unless it is a part of an answer.
     pub(super) fn filter(&mut self, event: Event, now: Instant) -> Option<Event> {
         let Some(key) = event.as_key_press_event() else { return Some(event) };
@@ -61,6 +68,7 @@ impl Answers {
         if is_late {
             self.state = State::Keys;
         }
+        self.asked.take_if(|asked| now.duration_since(*asked) > MAX_DELAY);
         (!self.consume(key)).then_some(event)
     }
 
@@ -69,8 +77,8 @@ impl Answers {
         let is_bell = code == KeyCode::Char('g') && modifiers.contains(KeyModifiers::CONTROL);
         let (state, is_consumed) = match (std::mem::take(&mut self.state), code) {
             (_, KeyCode::Char(']')) if has_alt => (State::Answer(String::new()), true),
-            // Once the terminal has answered, these two are the user's keys.
-            (State::AfterEscape, KeyCode::Char(']')) if !self.has_answered => (State::Answer(String::new()), true),
+            // Unless an answer is expected, these two are the user's keys.
+            (State::AfterEscape, KeyCode::Char(']')) if self.asked.is_some() => (State::Answer(String::new()), true),
             (State::AfterAnswer, KeyCode::Char('\\')) => (State::Keys, true),
 
             (State::Answer(text), _) if is_bell || has_alt && code == KeyCode::Char('\\') => {
@@ -97,7 +105,7 @@ impl Answers {
 
     fn read(&mut self, text: &str) {
         if text.starts_with("11;") {
-            self.has_answered = true;
+            self.asked = None;
             self.background = parse(text);
         }
     }
@@ -133,6 +141,7 @@ mod tests {
     fn filtered(text: &str) -> (String, Option<Rgb>) {
         let mut answers = Answers::default();
         let mut now = Instant::now();
+        answers.expect(now);
         let mut keys = String::new();
         for character in text.chars() {
             let key = match character {
@@ -173,6 +182,7 @@ mod tests {
     #[test]
     fn keys_that_look_like_an_answer_stay_keys() {
         assert_eq!(filtered("<q1").0, "q1");
+        assert_eq!(filtered("|~]1").0, "~]1");
         assert_eq!(filtered("<11;rgb:2e|3").0, "3");
         assert_eq!(filtered("<11;rgb:0/0/0>~]1").0, "~]1");
     }

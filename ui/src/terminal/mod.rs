@@ -2,20 +2,17 @@
 
 mod background;
 mod job_control;
-mod sequences;
+mod keyboard;
 
 use crate::app::App;
 use crate::app::options::Options;
-use crate::keys::{Action, Input, Key, KeyCode};
+use crate::keys::{Action, Input};
 use crate::style::palette::ColorDepth;
 use crate::style::theme::ThemeName;
-use background::Answers;
+use keyboard::Keyboard;
 use ratatui::Terminal;
 use ratatui::backend::CrosstermBackend;
-use ratatui::crossterm::event::{
-    self as event, DisableBracketedPaste, DisableMouseCapture, EnableBracketedPaste, EnableMouseCapture, Event, KeyEventKind,
-    KeyModifiers, MouseButton, MouseEventKind,
-};
+use ratatui::crossterm::event::{DisableBracketedPaste, DisableMouseCapture, EnableBracketedPaste, EnableMouseCapture};
 use ratatui::crossterm::style::force_color_output;
 use ratatui::crossterm::{cursor, execute, queue, terminal};
 use ratatui::layout::Rect;
@@ -38,10 +35,6 @@ const IDLE_POLL: Duration = Duration::from_millis(250);
 const IDLE_AFTER: Duration = Duration::from_secs(3);
 /// Time between pictures of something that moves.
 const ANIMATION_FRAME: Duration = Duration::from_millis(80);
-/// Events handled before the next frame, so that a held key or a paste does not block drawing.
-const MAX_EVENTS: usize = 256;
-/// Time to wait for further events. With zero, crossterm does not look for events at all.
-const NEXT_EVENT: Duration = Duration::from_millis(1);
 /// If a poll takes this much longer than requested, the process was stopped, and another program may have changed the terminal.
 const SUSPENDED: Duration = Duration::from_secs(2);
 
@@ -82,7 +75,7 @@ pub fn resume() {
     RESUMED.store(true, Ordering::SeqCst);
 }
 
-/// Returns an error if the terminal was closed. Reading from a closed terminal returns immediately, so crossterm would loop.
+/// Returns an error if the terminal was closed. Reading from a closed terminal returns immediately, so the dashboard would spin.
 #[cfg(unix)]
 fn check_terminal() -> io::Result<()> {
     use rustix::event::{PollFd, PollFlags, Timespec, poll};
@@ -172,7 +165,7 @@ struct Dashboard<'a> {
     has_mouse: bool,
     /// The colors of the terminal, if the theme adapts to its background.
     adaptive_colors: Option<ColorDepth>,
-    answers: Answers,
+    keyboard: Keyboard,
     /// Those that are read and not yet handled.
     inputs: Vec<Input>,
     needs_redraw: bool,
@@ -186,8 +179,8 @@ struct Dashboard<'a> {
 impl<'a> Dashboard<'a> {
     fn open(options: Options, host: Host<'a>) -> io::Result<Self> {
         enter(options.mouse)?;
-        let mut answers = Answers::default();
-        let inputs = if background::ask(&options)? { await_answer(&mut answers)? } else { Vec::new() };
+        let mut keyboard = Keyboard::open()?;
+        let inputs = if background::ask(&options)? { keyboard.await_background()? } else { Vec::new() };
         let adapts_theme = options.theme == ThemeName::Default && options.colors != ColorDepth::Sixteen;
 
         Ok(Self {
@@ -196,7 +189,7 @@ impl<'a> Dashboard<'a> {
             size: CLEAR,
             has_mouse: options.mouse,
             adaptive_colors: adapts_theme.then_some(options.colors),
-            answers,
+            keyboard,
             inputs,
             needs_redraw: true,
             frame_time: Duration::from_secs(1) / options.frame_rate.max(1),
@@ -240,7 +233,7 @@ impl<'a> Dashboard<'a> {
             (self.host.on_command)(command);
         }
 
-        if let Some(background) = self.answers.background.take()
+        if let Some(background) = self.keyboard.take_background()
             && let Some(colors) = self.adaptive_colors
         {
             self.app.set_background(background, colors);
@@ -263,10 +256,11 @@ impl<'a> Dashboard<'a> {
     }
 
     fn draw_if_due(&mut self) -> io::Result<()> {
-        // Polled, because crossterm can miss a resize event that arrives together with a key.
         let size = terminal::size()?;
         if size != self.size {
             self.size = size;
+            // The size is polled, and whoever drags the window's edge should see it follow.
+            self.last_input = Instant::now();
             self.screen.resize(Rect::new(0, 0, size.0, size.1))?;
             self.needs_redraw = true;
         }
@@ -300,12 +294,9 @@ impl<'a> Dashboard<'a> {
         };
 
         let start = Instant::now();
-        let has_event = event::poll(wait)?;
+        self.inputs.extend(self.keyboard.read(wait)?);
         if start.elapsed() > wait + SUSPENDED {
             resume();
-        }
-        if has_event {
-            self.inputs.extend(read_inputs(&mut self.answers)?);
         }
         Ok(())
     }
@@ -335,85 +326,6 @@ impl<'a> Dashboard<'a> {
         }
         Ok(ControlFlow::Continue(()))
     }
-}
-
-/// Gives the terminal a moment to tell its background, so that the first frame has the right colors. Returns the keys typed meanwhile.
-fn await_answer(answers: &mut Answers) -> io::Result<Vec<Input>> {
-    let deadline = Instant::now() + background::WAIT;
-    let mut inputs = Vec::new();
-    while answers.background.is_none()
-        && let Some(wait) = deadline.checked_duration_since(Instant::now())
-        && event::poll(wait)?
-    {
-        inputs.extend(read_inputs(answers)?);
-    }
-    Ok(inputs)
-}
-
-/// Reads the events that are waiting, at least one.
-fn read_inputs(answers: &mut Answers) -> io::Result<Vec<Input>> {
-    let mut next = || event::poll(sequences::REST_TIMEOUT)?.then(event::read).transpose();
-    let mut inputs = Vec::new();
-    for _ in 0..MAX_EVENTS {
-        for event in sequences::complete(event::read()?, &mut next)? {
-            inputs.extend(answers.filter(event, Instant::now()).and_then(input_of));
-        }
-        if !event::poll(NEXT_EVENT)? {
-            break;
-        }
-    }
-    Ok(inputs)
-}
-
-/// Translates an event of the terminal, if the dashboard uses it.
-fn input_of(event: Event) -> Option<Input> {
-    match event {
-        // Some terminals report releases too.
-        Event::Key(key) if key.kind == KeyEventKind::Release => None,
-        // Windows reports AltGr as Ctrl and Alt, with the character that it has produced. A shortcut has a plain letter or digit.
-        Event::Key(event::KeyEvent { code: event::KeyCode::Char(character), modifiers, .. })
-            if modifiers.contains(KeyModifiers::CONTROL | KeyModifiers::ALT)
-                && !character.is_ascii_alphanumeric()
-                && character != ' ' =>
-        {
-            Some(Input::Key(Key { code: KeyCode::Char(character), control: false }))
-        }
-        // Terminals use Alt for their own shortcuts.
-        Event::Key(key) if !key.modifiers.contains(KeyModifiers::ALT) => {
-            Some(Input::Key(Key { code: key_code(key.code)?, control: key.modifiers.contains(KeyModifiers::CONTROL) }))
-        }
-        Event::Mouse(event::MouseEvent { kind, column, row, .. }) => match kind {
-            MouseEventKind::Down(MouseButton::Left) => Some(Input::Click { column, row }),
-            MouseEventKind::ScrollUp => Some(Input::Wheel { column, row, up: true }),
-            MouseEventKind::ScrollDown => Some(Input::Wheel { column, row, up: false }),
-            _ => None,
-        },
-        Event::Paste(text) => Some(Input::Paste(text)),
-        _ => None,
-    }
-}
-
-fn key_code(code: event::KeyCode) -> Option<KeyCode> {
-    Some(match code {
-        event::KeyCode::Char(character) => KeyCode::Char(character),
-        event::KeyCode::Up => KeyCode::Up,
-        event::KeyCode::Down => KeyCode::Down,
-        event::KeyCode::Left => KeyCode::Left,
-        event::KeyCode::Right => KeyCode::Right,
-        event::KeyCode::Enter => KeyCode::Enter,
-        event::KeyCode::Esc => KeyCode::Esc,
-        event::KeyCode::Tab => KeyCode::Tab,
-        event::KeyCode::BackTab => KeyCode::BackTab,
-        event::KeyCode::Backspace => KeyCode::Backspace,
-        event::KeyCode::Delete => KeyCode::Delete,
-        event::KeyCode::Insert => KeyCode::Insert,
-        event::KeyCode::Home => KeyCode::Home,
-        event::KeyCode::End => KeyCode::End,
-        event::KeyCode::PageUp => KeyCode::PageUp,
-        event::KeyCode::PageDown => KeyCode::PageDown,
-        event::KeyCode::F(number) => KeyCode::F(number),
-        _ => return None,
-    })
 }
 
 /// GNU screen passes on at most 768 bytes at a time.
@@ -480,28 +392,6 @@ fn pipe_to(program: &[&str], text: &str) -> io::Result<()> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use ratatui::crossterm::event::KeyEvent;
-
-    #[test]
-    fn releases_and_shortcuts_of_the_terminal_are_ignored() {
-        let key = |modifiers, kind| input_of(Event::Key(KeyEvent::new_with_kind(event::KeyCode::Char('q'), modifiers, kind)));
-        let quit = |control| Some(Input::Key(Key { code: KeyCode::Char('q'), control }));
-        assert_eq!(key(KeyModifiers::NONE, KeyEventKind::Press), quit(false));
-        assert_eq!(key(KeyModifiers::CONTROL, KeyEventKind::Repeat), quit(true));
-        assert_eq!(key(KeyModifiers::NONE, KeyEventKind::Release), None);
-        assert_eq!(key(KeyModifiers::ALT, KeyEventKind::Press), None);
-    }
-
-    #[test]
-    fn character_typed_with_altgr_is_no_shortcut() {
-        let key = |character| {
-            input_of(Event::Key(KeyEvent::new(event::KeyCode::Char(character), KeyModifiers::CONTROL | KeyModifiers::ALT)))
-        };
-        for character in "[]{}|$@€ą".chars() {
-            assert_eq!(key(character), Some(Input::Key(Key { code: KeyCode::Char(character), control: false })));
-        }
-        assert_eq!(key('q'), None);
-    }
 
     #[test]
     fn long_text_passes_screen_in_parts() {
