@@ -96,7 +96,7 @@ impl Events {
 /// Whether bytes have the form of a key or a mouse report. With others, crossterm would disagree about where they end. It also
 /// subtracts 1 from every position, and panics if that is 0, as in screen beyond column 223.
 fn is_decodable(bytes: &[u8]) -> bool {
-    let Some(sequence) = bytes.strip_prefix(b"\x1b") else { return true };
+    let Some(sequence) = bytes.strip_prefix(b"\x1b") else { return str::from_utf8(bytes).is_ok() };
     match sequence {
         [b'[', b'M', _, column, row] => *column > b' ' && *row > b' ',
         [b'[', b'<', report @ .., b'M' | b'm'] => has_valid_position(report),
