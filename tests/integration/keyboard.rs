@@ -25,7 +25,7 @@ fn random_sequence(rng: &mut ChaCha8Rng) -> Vec<u8> {
     let last = *b"~~MMmRABEGInty@^".choose(rng).unwrap() as char;
 
     match rng.random_range(0..10) {
-        0 => format!("\x1b{introducer}{parameters}").into_bytes(),
+        0 => format!("\x1b{introducer}{parameters};").into_bytes(),
         1 => format!("\x1b]52;{parameters}q\x07\x1bP{parameters}q\x1b\\").into_bytes(),
         2 => vec![0x1b, b'[', b'M', rng.random(), rng.random_range(0..40), rng.random_range(0..40)],
         3 => vec![rng.random_range(0xc0..=0xff)],

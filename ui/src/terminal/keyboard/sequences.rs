@@ -58,10 +58,13 @@ impl Splitter {
 
     /// How long after the last byte to call [`Self::give_up`]; `None` if nothing is pending.
     pub(super) fn timeout(&self) -> Option<Duration> {
-        if self.pending.is_empty() {
-            return None;
+        match self.pending[..] {
+            [] => None,
+            // This is far more likely to be half of a key such as PgUp.
+            [ESC, b'[', b'0'..=b'9'] => Some(SEQUENCE_TIMEOUT),
+            _ if could_be_typed(&self.pending) => Some(KEY_TIMEOUT),
+            _ => Some(SEQUENCE_TIMEOUT),
         }
-        Some(if could_be_typed(&self.pending) { KEY_TIMEOUT } else { SEQUENCE_TIMEOUT })
     }
 
     /// Stops waiting for the rest of the pending piece.
@@ -111,7 +114,7 @@ impl Splitter {
 
 fn could_be_typed(pending: &[u8]) -> bool {
     match pending {
-        [ESC] | [ESC, _] | [ESC, b'[', b'['] => true,
+        [ESC] | [ESC, _] | [ESC, b'[', b'[' | b'0'..=b'9'] => true,
         [ESC, b'[' | b'O', ..] => false,
         // Esc and a few keys, unlike a control string, contain no parameters.
         [ESC, text @ ..] => !text.contains(&b';') && pending.len() < MAX_SEQUENCE,
@@ -134,6 +137,8 @@ fn fit(pending: &[u8], byte: u8) -> Fit {
         ([ESC, b'[', b'['], b'A'..=b'E') => Fit::Ends,
         ([ESC, b'[', b'['], _) => Fit::Breaks,
         ([ESC, b'[', number @ ..], b'$') if number.iter().all(u8::is_ascii_digit) => Fit::Ends,
+        // No terminal sends these, but screen holds Esc and `[` back until the next key.
+        ([ESC, b'['], b'e'..=b'z') => Fit::Breaks,
 
         // A control sequence: parameters, and a final byte.
         ([ESC, b'[' | b'O', ..], b' '..=b'?') => Fit::Continues,
@@ -185,6 +190,7 @@ mod tests {
     fn escape_key_and_the_keys_after_it_are_kept() {
         assert_eq!(pieces("%3%%%[A%é%"), "% 3 % % %[A % é %");
         assert_eq!(pieces("%[|q%O|q%[[|%]]|%P%j"), "% [ q % O q % [ [ % ] ] % P % j");
+        assert_eq!(pieces("%[j%[3"), "% [ j % [ 3");
     }
 
     #[test]
