@@ -2,15 +2,17 @@
 
 use crate::error::CliError;
 use crate::lookup::{self, ClusterPath, Local, Query, is_in_use};
-use crate::output::write_stdout;
+use crate::output::{write_stderr, write_stdout};
 use crate::rpc::client::{Client, ClientError};
-use crate::rpc::read_line;
+use crate::rpc::limits::DELETION_CHECK;
+use crate::rpc::{AddressFile, read_line};
 use crate::session::start_runtime;
 use crate::session::stop_request::STOP_FILE;
 use rumormill_node::store::limits::LOCK_FILE;
 use rumormill_node::util::sanitize;
 use rumormill_scenario::values::{format, shell};
-use std::fs::{self, File};
+use std::fs::{self, File, TryLockError};
+use std::io::{self, ErrorKind, Read};
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::time::{Duration, Instant};
@@ -20,6 +22,10 @@ const POLL: Duration = Duration::from_millis(20);
 const ANSWER_TIMEOUT: Duration = Duration::from_secs(10);
 /// How long it may then take to end.
 const END_TIMEOUT: Duration = Duration::from_secs(60);
+/// A process whose files have just been deleted can be found again after this time.
+const RELISTING: Duration = DELETION_CHECK.saturating_mul(3);
+/// Bytes of an answer that are read. It is a sentence or two.
+const MAX_ANSWER: u64 = 4_096;
 
 #[derive(Debug, clap::Args)]
 #[command(after_help = EXAMPLES)]
@@ -38,25 +44,36 @@ Examples:
     rumormill stop 8081
     rumormill stop lab
 
-The exit code is 0 once its ports and its directory are free, even if it had stopped already.";
+The exit code is 0 once its ports and its directory are free, even if it had stopped already.
+It's 1 if it couldn't save everything.";
 
 pub(super) fn run(arguments: &StopArguments) -> Result<ExitCode, CliError> {
     let node = arguments.node.as_deref().or(arguments.node_option.as_deref());
-    let target = match node {
-        Some(node) => Target::named(node)?,
-        None => Target::only_running(lookup::find(&Query::Any).all())?.ok_or(ClientError::NoNode)?,
-    };
+    let target = Target::find(node).or_else(|_| {
+        std::thread::sleep(RELISTING);
+        Target::find(node)
+    })?;
 
     let was_running = is_in_use(&target.directory);
+    let mut unsaved = None;
     // A process that is only just starting discards the request, so it may take a second one.
     while is_in_use(&target.directory) {
-        target.request_stop()?;
+        unsaved = target.request_stop()?.or(unsaved);
     }
     // The processes of a killed cluster's nodes outlive it for a moment.
     let nodes = ClusterPath::of(&target.directory).map(|cluster| cluster.node_directories()).unwrap_or_default();
     target.wait_for_end(&|| !nodes.iter().any(|node| is_in_use(node)))?;
 
     let name = sanitize(&target.name);
+    if let Some(reason) = unsaved {
+        return Err(CliError::Runtime(format!("{name} has stopped, but couldn't save everything: {reason}")));
+    }
+    if let Some(lost) = &target.lost {
+        let lost = sanitize(&lost.to_string_lossy());
+        write_stderr(format_args!(
+            "warning: its data directory was deleted or moved while it ran, so it couldn't save to {lost}"
+        ));
+    }
     write_stdout(&if was_running { format!("{name} has stopped\n") } else { format!("{name} isn't running\n") });
     Ok(ExitCode::SUCCESS)
 }
@@ -66,15 +83,37 @@ struct Target {
     name: String,
     /// The one that its process keeps locked.
     directory: PathBuf,
+    /// See [`Local::lost_directory`].
+    lost: Option<PathBuf>,
 }
 
 impl Target {
     fn of(local: &Local) -> Option<Self> {
-        Some(Self { name: local.name()?, directory: local.locked_directory()?.to_owned() })
+        Some(Self { name: local.name()?, directory: local.locked_directory()?.to_owned(), lost: local.lost_directory() })
+    }
+
+    fn find(node: Option<&str>) -> Result<Self, CliError> {
+        match node {
+            Some(node) => Self::named(node),
+            None => Ok(Self::only_running(lookup::find(&Query::Any).all())?.ok_or(ClientError::NoNode)?),
+        }
     }
 
     fn named(node: &str) -> Result<Self, CliError> {
-        let in_directory = |directory: &Path| Self { name: node.to_owned(), directory: directory.to_owned() };
+        let target = Self::by_lock(node);
+        if target.as_ref().is_ok_and(|target| is_in_use(&target.directory)) {
+            return target;
+        }
+
+        // What is at the path now may be the remains of its directory, or a backup.
+        match Self::only_running(lookup::find(&Query::DeletedFrom(Path::new(node))).all())? {
+            Some(running) => Ok(Self { name: node.to_owned(), ..running }),
+            None => target,
+        }
+    }
+
+    fn by_lock(node: &str) -> Result<Self, CliError> {
+        let in_directory = |directory: &Path| Self { name: node.to_owned(), directory: directory.to_owned(), lost: None };
         if let Some(ClusterPath { directory, member }) = Query::cluster(node) {
             if member.is_none() || !is_in_use(&directory) {
                 return Ok(in_directory(&directory));
@@ -85,7 +124,7 @@ impl Target {
 
         let found = lookup::find(&Query::node(node));
         if let Some(running) = Self::only_running(found.all())? {
-            return Ok(in_directory(&running.directory));
+            return Ok(Self { name: node.to_owned(), ..running });
         }
 
         // A node that has stopped may have left its name or its port to one that can't be stopped from here.
@@ -114,13 +153,15 @@ impl Target {
         Ok(running.pop())
     }
 
-    /// The steps are described in [`crate::session::stop_request`].
-    fn request_stop(&self) -> Result<(), CliError> {
+    /// The steps are described in [`crate::session::stop_request`]. Returns why something isn't saved, if that is so.
+    fn request_stop(&self) -> Result<Option<String>, CliError> {
         let path = self.directory.join(STOP_FILE);
-        let request = match File::create(&path) {
+        let request = match create_request(&path) {
             Ok(request) => request,
             // A temporary directory goes with its process.
-            Err(_) if !is_in_use(&self.directory) => return Ok(()),
+            Err(_) if !is_in_use(&self.directory) => return Ok(None),
+            // The process has just taken the request of another command.
+            Err(error) if error.kind() == ErrorKind::NotFound && !path.is_symlink() => return Ok(None),
             Err(error) => return Err(self.failure(&format!("cannot create {}: {error}", path.display()))),
         };
 
@@ -130,7 +171,14 @@ impl Target {
         if !is_answered {
             return Err(self.failure("it doesn't respond, so it's frozen or of an earlier release"));
         }
-        self.wait_for_end(&|| request.try_lock_shared().is_ok())
+
+        self.wait_for_end(&|| match request.try_lock_shared() {
+            Ok(()) => true,
+            Err(TryLockError::WouldBlock) => false,
+            // On NFS, a file that another machine has removed is out of reach.
+            Err(TryLockError::Error(_)) => !is_in_use(&self.directory),
+        })?;
+        Ok(read_answer(&request))
     }
 
     fn wait_for_end(&self, has_ended: &dyn Fn() -> bool) -> Result<(), CliError> {
@@ -141,9 +189,35 @@ impl Target {
     }
 
     fn failure(&self, reason: &str) -> CliError {
-        let process = read_line(&self.directory.join(LOCK_FILE)).map(|id| format!(". Its process id is {id}"));
+        let listed = || Some(AddressFile::read(&self.directory)?.process()?.to_string());
+        let id = if self.lost.is_some() { listed() } else { read_line(&self.directory.join(LOCK_FILE)).ok() };
+        let process = id.map(|id| format!(". Its process id is {id}"));
         CliError::Runtime(sanitize(&format!("cannot stop {}: {reason}{}", self.name, process.unwrap_or_default())))
     }
+}
+
+/// Opens it for reading, which NFS requires for a shared lock.
+fn create_request(path: &Path) -> io::Result<File> {
+    let request = match File::create_new(path) {
+        // Another command is waiting for the same answer.
+        Err(error) if error.kind() == ErrorKind::AlreadyExists => return File::open(path),
+        request => request?,
+    };
+
+    // Root's request is for the node's user to lock and answer, whatever the umask. Some file systems have no permissions.
+    #[cfg(unix)]
+    let _ = request.set_permissions(std::os::unix::fs::PermissionsExt::from_mode(0o666));
+    Ok(request)
+}
+
+fn read_answer(request: &File) -> Option<String> {
+    let mut bytes = Vec::new();
+    request.take(MAX_ANSWER).read_to_end(&mut bytes).ok()?;
+    Some(match bytes.first()? {
+        // The process could only set the length.
+        0 => "its disk is full or failing".to_owned(),
+        _ => sanitize(&String::from_utf8_lossy(&bytes)),
+    })
 }
 
 fn connect(node: &str) -> Result<Result<Client, ClientError>, CliError> {

@@ -3,6 +3,7 @@
 //! | The user gave | Tried in this order |
 //! |---|---|
 //! | Nothing | The only one of the user's servers that answers |
+//! | A URL | The server on exactly that port |
 //! | A port or an address | The user's node or server there; a node of one of the user's clusters; the ports that its server may have |
 //! | A cluster's directory, or a node within it | That cluster's server, and no other |
 //! | Another directory | The server of its address file |
@@ -47,7 +48,9 @@ impl Client {
     /// Connects to the same node again after a restart, which may have given its server another port and token.
     #[cfg(feature = "wallet")]
     pub(crate) async fn reconnect(&self, token: Option<String>) -> Result<Self, ClientError> {
-        let mut client = Self::connect(Some(&self.endpoint.name()), token).await?;
+        let name = self.endpoint.name();
+        let node = if name == self.endpoint.address { format!("http://{name}") } else { name };
+        let mut client = Self::connect(Some(&node), token).await?;
         client.member.clone_from(&self.member);
         Ok(client)
     }
@@ -123,11 +126,14 @@ async fn open(file: AddressFile) -> Result<Client, ConnectError> {
 
 /// Looks for the server of a node that no file describes, as one of another user or on another machine.
 ///
-/// A server whose node has the port is the right one. Failing that, one at the usual distance or on the port itself will do, because
+/// A server whose node has the port is the right one. Failing that, one on the port itself or else at the usual distance will do, because
 /// ports can be mapped and a cluster has many nodes, unless it is known to be the server of another node.
 async fn guess(node: Address<'_>, token: Option<String>) -> Result<Client, ConnectError> {
+    let mut ports = if node.is_url { Vec::new() } else { ports_of(node.port).collect() };
+    ports.push(node.port);
+
     let mut attempts = Vec::new();
-    for port in ports_of(node.port).chain([node.port]) {
+    for port in ports {
         let endpoint = Endpoint { address: node.with_port(port), token: token.clone(), ..Endpoint::default() };
         attempts.push((port, Attempt(tokio::spawn(async { greet(endpoint).await?.client }))));
     }
@@ -142,7 +148,9 @@ async fn guess(node: Address<'_>, token: Option<String>) -> Result<Client, Conne
             other => other,
         };
         match owner::check_guess(&node.with_port(port), node.port).and(other) {
-            Ok((client, _)) => likely = likely.or(Some(client)),
+            Ok((client, _)) => likely = Some(client),
+            // A port with an RPC server is no node's port for peers, so the server at the usual distance is unrelated.
+            Err(error @ ConnectError::Token { .. }) if port == node.port => return Err(error),
             Err(error) => reason = reason.max(error),
         }
     }

@@ -6,6 +6,7 @@
 //! An incident is saved with the time that the system clock showed, and that never changes: nobody can tell whether the clock was wrong
 //! then, or is wrong now.
 
+use super::lock_holder;
 use rumormill_node::proto::Time;
 use rumormill_node::small_map::SmallMap;
 use rumormill_node::store::directory::replace_file;
@@ -67,6 +68,11 @@ impl JournalFiles {
         self.running.take_if(|file| file.set_modified(SystemTime::now()).is_err());
     }
 
+    /// Whether the path now leads to the directory of another node, because this one's was deleted or moved.
+    fn has_successor(&self) -> bool {
+        lock_holder(&self.directory).is_some_and(|process| process != std::process::id())
+    }
+
     fn create_running_file(&self) -> Option<File> {
         let file = File::create(self.directory.join(RUNNING_FILE)).ok()?;
         // Watchers hold the lock for a moment. Without locks in the file system, they go by the node's server alone.
@@ -76,6 +82,9 @@ impl JournalFiles {
 
     /// Returns whether the file is up to date.
     fn save(&mut self, journal: Vec<Incident>, lead: Duration) -> bool {
+        if self.has_successor() {
+            return false;
+        }
         if journal == self.saved {
             return true;
         }
@@ -98,7 +107,8 @@ impl JournalFiles {
 
     pub(crate) fn finish(mut self, journal: Vec<Incident>, lead: Duration, is_clean: bool) {
         // A failure that cannot be saved is at least reported as a crash.
-        if self.save(journal, lead) || is_clean {
+        let is_finished = self.save(journal, lead) || is_clean;
+        if is_finished && !self.has_successor() {
             // Windows removes no open files.
             self.running = None;
             let _ = fs::remove_file(self.directory.join(RUNNING_FILE));

@@ -39,9 +39,10 @@ pub(crate) use owner::is_in_use;
 pub(crate) use peer::peer_address;
 pub(crate) use query::Query;
 
-use crate::rpc::{AddressFile, Endpoint, Fingerprint};
+use crate::rpc::{AddressFile, Endpoint, Fingerprint, read_line};
 use roster::Stopped;
 use rumormill_node::proto::Time;
+use rumormill_node::store::limits::LOCK_FILE;
 use std::path::{Path, PathBuf};
 
 /// One of the user's nodes or clusters, as far as files describe it.
@@ -69,9 +70,10 @@ pub(crate) fn find(query: &Query) -> Found {
         Query::Name(name) => {
             let called = known(query);
             let path = Path::new(name);
-            if called.is_empty() && path.is_dir() { vec![in_directory(path)] } else { called }
+            if called.is_empty() { at_path(path) } else { called }
         }
         Query::Directory(path) => vec![in_directory(path)],
+        Query::DeletedFrom(path) => deleted_from(path),
         Query::ClusterProcess(process) => invited(InvitationFile::of_process(*process)),
         Query::ClusterPort(port) => invited(InvitationFile::with_port(*port)),
         Query::ClusterIn(path) => invited(InvitationFile::in_directory(path)),
@@ -101,6 +103,32 @@ fn known(query: &Query) -> Vec<Local> {
     all
 }
 
+/// Whoever has the directory, or else still runs after it was deleted.
+fn at_path(path: &Path) -> Vec<Local> {
+    let mut found = if path.join(LOCK_FILE).exists() { Vec::new() } else { deleted_from(path) };
+    if found.is_empty() && path.is_dir() {
+        found.push(in_directory(path));
+    }
+    found
+}
+
+/// The running servers whose data directory was deleted from this path.
+fn deleted_from(path: &Path) -> Vec<Local> {
+    let Some(wanted) = std::path::absolute(path).ok().as_deref().map(resolve) else { return Vec::new() };
+    let mut found = known(&Query::Any);
+    found.retain(|local| {
+        let deleted = local.server.as_ref().and_then(AddressFile::deleted_directory);
+        deleted.is_some_and(|deleted| resolve(&deleted) == wanted)
+    });
+    found
+}
+
+/// An absolute path without links and `..`, as far as it exists.
+fn resolve(path: &Path) -> PathBuf {
+    let real = path.ancestors().find_map(|part| Some(part.canonicalize().ok()?.join(path.strip_prefix(part).ok()?)));
+    real.unwrap_or_else(|| path.to_owned())
+}
+
 /// The server comes from the directory itself: it may be another user's, and the lists know only its path, which may have been reused.
 fn in_directory(path: &Path) -> Local {
     let listed = known(&Query::Any).into_iter().find(|local| local.is_in(path));
@@ -121,6 +149,11 @@ fn servers_at(address: &str) -> Vec<AddressFile> {
     let mut servers = find(&Query::Any).servers();
     servers.retain(|server| server.endpoint.address == address);
     servers
+}
+
+/// The id of the process that has last locked a data directory, if it could write that.
+fn lock_holder(directory: &Path) -> Option<u32> {
+    read_line(&directory.join(LOCK_FILE)).ok()?.parse().ok()
 }
 
 /// Whether a server is one of this user's on this machine. A port on loopback can also be a tunnel.
@@ -150,9 +183,25 @@ impl Local {
         }
     }
 
-    /// The directory that its process locks: its data directory, or else that on the list of running servers.
+    /// The directory that its process locks: its data directory while it has that, or else that on the list of running servers.
     pub(crate) fn locked_directory(&self) -> Option<&Path> {
-        self.directory.as_deref().or(self.server.as_ref().map(|server| server.folder.as_path()))
+        let folder = self.server.as_ref().map(|server| server.folder.as_path());
+        if self.lost_directory().is_some() { folder } else { self.directory.as_deref().or(folder) }
+    }
+
+    /// Where the data directory of a running server was, if it has been deleted, moved or replaced since.
+    pub(crate) fn lost_directory(&self) -> Option<PathBuf> {
+        let server = self.server.as_ref()?;
+        let Some(directory) = &self.directory else { return server.deleted_directory() };
+        if server.folder == *directory {
+            return None;
+        }
+
+        let is_lost = match lock_holder(directory) {
+            Some(holder) => i32::try_from(holder).ok() != server.process(),
+            None => matches!(directory.join(LOCK_FILE).try_exists(), Ok(false)),
+        };
+        is_lost.then(|| directory.clone())
     }
 
     /// How a single node has ended. `None` while its process exists, and if its journal is gone.

@@ -17,6 +17,8 @@ pub(crate) enum Query<'a> {
     /// The name or the id of a single node, or else a directory without an address file.
     Name(&'a str),
     Directory(&'a Path),
+    /// Those that still run, although their data directory at this path has been deleted.
+    DeletedFrom(&'a Path),
     /// The cluster on sockets that this process runs.
     ClusterProcess(u32),
     /// The running clusters on sockets in which a node has listened on this port.
@@ -30,6 +32,8 @@ pub(crate) struct Address<'a> {
     /// `None`: any address of this machine.
     host: Option<&'a str>,
     pub port: u16,
+    /// A URL means the RPC server on exactly that port, and never a node's port for peers.
+    pub is_url: bool,
 }
 
 impl<'a> Query<'a> {
@@ -51,7 +55,7 @@ impl<'a> Query<'a> {
     }
 
     pub(crate) fn port(port: u16) -> Self {
-        Self::Address(Address { host: None, port })
+        Self::Address(Address { host: None, port, is_url: false })
     }
 
     /// Whether it names one of those on the lists. A running server knows better than the roster, which may describe an earlier run.
@@ -59,9 +63,9 @@ impl<'a> Query<'a> {
         match (self, &local.server, &local.entry) {
             (Self::Any, ..) => true,
             (Self::Address(address), Some(AddressFile { endpoint, .. }), _) => {
-                address.is(&endpoint.address) || endpoint.node.as_deref().is_some_and(|node| address.is(node))
+                address.is(&endpoint.address) || endpoint.node.as_deref().is_some_and(|node| address.is_node(node))
             }
-            (Self::Address(address), None, Some(entry)) => address.is(&entry.address.to_string()),
+            (Self::Address(address), None, Some(entry)) => address.is_node(&entry.address.to_string()),
             (Self::Name(name), Some(AddressFile { endpoint, identity, .. }), _) => {
                 identity.as_ref().is_some_and(|identity| is_called(identity, name, &endpoint.name()))
             }
@@ -78,7 +82,7 @@ impl<'a> Address<'a> {
         let text = url.map_or(text, |rest| rest.trim_end_matches('/'));
 
         let (host, port) = text.rsplit_once(':').unwrap_or(("", text));
-        Some(Self { host: (!THIS_MACHINE.contains(&host)).then_some(host), port: port.parse().ok()? })
+        Some(Self { host: (!THIS_MACHINE.contains(&host)).then_some(host), port: port.parse().ok()?, is_url: url.is_some() })
     }
 
     /// Whether it means an address that a file has.
@@ -90,6 +94,11 @@ impl<'a> Address<'a> {
             host => written.host == host,
         };
         is_same_host && written.port == self.port
+    }
+
+    /// Whether it means the node that listens for peers at this address.
+    pub(super) fn is_node(&self, written: &str) -> bool {
+        !self.is_url && self.is(written)
     }
 
     /// Another port of the same host, as HOST:PORT.

@@ -8,6 +8,7 @@ use rumormill_node::shared_sort::SharedSort;
 use rumormill_node::store::StoreError;
 use rumormill_node::store::directory::{self, replace_file};
 use rumormill_node::store::text_file::read_text;
+use rumormill_scenario::run::DeletionWatch;
 use serde::{Deserialize, Serialize};
 use std::fs::File;
 use std::io;
@@ -25,6 +26,8 @@ const NODE_FILE: &str = "node";
 const IDENTITY_FILE: &str = "identity";
 /// Exists if the server is that of a cluster which nobody has asked for one.
 const UNREQUESTED_FILE: &str = "unrequested";
+/// The path that the data directory had, if that has been deleted.
+const DELETED_FILE: &str = "deleted-directory";
 /// Largest file that is read, in bytes. They contain a line or two.
 const MAX_FILE: u64 = 64 * 1_024;
 
@@ -40,6 +43,9 @@ pub(crate) struct NodeIdentity {
 pub struct RpcDirectory {
     /// The node's data directory; `None`: that of the list is the only one.
     data: Option<PathBuf>,
+    data_lock: Option<DeletionWatch>,
+    /// Where the data directory was until it was deleted. Another node may have that path by now.
+    deleted: Option<PathBuf>,
     /// The directory of this server among those that run. Commands find the server there.
     listed: Option<PathBuf>,
     /// Locked while the server runs.
@@ -57,6 +63,7 @@ impl RpcDirectory {
     pub fn of_node(path: &Path) -> Self {
         let mut directory = Self::temporary();
         directory.data = Some(std::path::absolute(path).unwrap_or_else(|_| path.to_owned()));
+        directory.data_lock = DeletionWatch::new(path, LOCK_FILE);
         directory
     }
 
@@ -64,6 +71,8 @@ impl RpcDirectory {
     pub fn temporary() -> Self {
         Self {
             data: None,
+            data_lock: None,
+            deleted: None,
             listed: None,
             lock: None,
             token: None,
@@ -88,6 +97,21 @@ impl RpcDirectory {
     /// The directory with the token; `None` if this user has no writable directory.
     pub(super) fn path(&self) -> Option<&Path> {
         self.data.as_deref().or(self.listed.as_deref())
+    }
+
+    pub(super) fn listed(&self) -> Option<&Path> {
+        self.listed.as_deref()
+    }
+
+    /// Gives up the directories that have been deleted. Returns whether there were any, so that the files have to be published again.
+    pub(super) fn forget_deleted(&mut self) -> bool {
+        let has_lost_data = self.data_lock.take_if(|lock| lock.is_deleted()).is_some();
+        if has_lost_data {
+            self.deleted = self.data.take();
+        }
+
+        let is_unlisted = self.listed.take_if(|path| matches!(path.join(LOCK_FILE).try_exists(), Ok(false))).is_some();
+        has_lost_data || is_unlisted
     }
 
     pub fn token_file(&self) -> Option<PathBuf> {
@@ -131,6 +155,9 @@ impl RpcDirectory {
         let mut files = Vec::new();
         files.extend(self.token_file().filter(|_| self.saved_token().as_ref() != Some(&token)).map(|path| (path, token.clone())));
         if let (Some(path), Some(data)) = (&self.listed, self.path()) {
+            if let Some(deleted) = &self.deleted {
+                files.push((path.join(DELETED_FILE), deleted.display().to_string()));
+            }
             let node = node.map(|address| reachable(address).to_string()).unwrap_or_default();
             files.push((path.join(NODE_FILE), format!("{node}\n{}", data.display())));
             if let Some(identity) = &self.identity {
@@ -160,7 +187,11 @@ impl RpcDirectory {
     /// Removes the address.
     pub(super) fn remove(&mut self) {
         // What remains of a killed process is recognized when nobody answers at its address, or another server does.
-        if let Some(path) = self.data.take() {
+        // After a rename or a deletion, the path may lead to the directory of another node.
+        self.forget_deleted();
+        if let Some(path) = self.data.take()
+            && Fingerprint::of(&path).is_some_and(|found| self.fingerprints.contains(&found))
+        {
             let _ = std::fs::remove_file(path.join(ADDRESS_FILE));
         }
         // Windows removes no open files.
@@ -214,11 +245,12 @@ fn is_dead(listed: &Path) -> bool {
     match File::open(listed.join(LOCK_FILE)) {
         Ok(lock) => lock.try_lock_shared().is_ok(),
         // Earlier versions have no lock.
-        Err(_) => {
-            let process = listed.file_name().and_then(|name| name.to_str()?.split('-').next()?.parse().ok());
-            process.is_some_and(has_ended)
-        }
+        Err(_) => process_of(listed).is_some_and(has_ended),
     }
+}
+
+fn process_of(listed: &Path) -> Option<i32> {
+    listed.file_name()?.to_str()?.split('-').next()?.parse().ok()
 }
 
 /// Whether it is known that no process has this id.
@@ -323,6 +355,16 @@ impl AddressFile {
     /// Those on the list of this user's running servers.
     pub(crate) fn listed() -> Vec<Self> {
         running().iter().filter_map(|folder| Self::read(folder)).collect()
+    }
+
+    /// The id of the process, if these files are on the list.
+    pub(crate) fn process(&self) -> Option<i32> {
+        process_of(&self.folder)
+    }
+
+    /// Where its data directory was, if that has been deleted while it ran.
+    pub(crate) fn deleted_directory(&self) -> Option<PathBuf> {
+        read_line(&self.folder.join(DELETED_FILE)).ok().map(PathBuf::from)
     }
 
     /// The port of the server.

@@ -11,6 +11,10 @@ pub const MIN_TOKEN: usize = 16;
 /// Interval between attempts to write the address and the token of a server, while that fails. Wallets work soon after space is freed.
 #[cfg(feature = "rpc")]
 pub(super) const PUBLISH_RETRY: Duration = Duration::from_secs(2);
+/// Interval at which a server checks whether its files have been deleted. It writes them one interval later, so that it doesn't get
+/// in the way of the program that deletes them.
+#[cfg(feature = "rpc")]
+pub(crate) const DELETION_CHECK: Duration = Duration::from_millis(250);
 /// Bytes of a request, or of a batch. A published message has at most 64 KiB, written as 128 Ki digits.
 pub const REQUEST_BYTES: usize = 1 << 20;
 /// Bytes of a response. The largest block has 16 MiB, and more as JSON.

@@ -21,7 +21,7 @@ impl RpcServer {
         match *self {}
     }
 
-    pub(crate) fn directory(&self) -> Option<PathBuf> {
+    pub(crate) fn listing(&self) -> Box<dyn Fn() -> Option<PathBuf> + Send> {
         match *self {}
     }
 

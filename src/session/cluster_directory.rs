@@ -12,11 +12,13 @@ use rumormill_node::store::limits::{KEY_FILE, LOCK_FILE};
 use rumormill_node::store::{DataDirectory, StoreError};
 use rumormill_node::util::{lock, sanitize};
 use rumormill_scenario::preset::{Scene, Trigger};
+use rumormill_scenario::run::DeletionWatch;
 use rumormill_scenario::values::{is_system_file, shell};
 use rumormill_scenario::{DEFAULT, Preset};
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::sync::Mutex;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant, SystemTime};
 use toml::Value;
 
@@ -31,6 +33,10 @@ pub(crate) struct ClusterDirectory {
     /// Its network file is the copy in this directory.
     pub preset: Preset,
     description: Mutex<Description>,
+    /// The last change of the description couldn't be saved.
+    is_pending: AtomicBool,
+    /// Once the directory is deleted, its path may lead to that of another cluster.
+    deletion: Option<DeletionWatch>,
     before: Before,
     _lock: DataDirectory,
 }
@@ -66,7 +72,15 @@ impl ClusterDirectory {
 
         let stored = description.preset(&absolute, &[])?;
         check_same_cluster(path, &stored, preset)?;
-        Ok(Self { path: absolute, preset: stored, description: Mutex::new(description), before, _lock: locked })
+        Ok(Self {
+            path: absolute,
+            preset: stored,
+            description: Mutex::new(description),
+            is_pending: AtomicBool::new(false),
+            deletion: DeletionWatch::new(path, LOCK_FILE),
+            before,
+            _lock: locked,
+        })
     }
 
     /// Takes back what a start has done, after that was refused. Ignores errors, because the user has to hear of the refusal.
@@ -97,7 +111,18 @@ impl ClusterDirectory {
     pub(crate) fn update(&self, change: impl FnOnce(&mut Description)) -> Result<(), String> {
         let mut description = lock(&self.description);
         change(&mut description);
-        description.write(&self.path)
+        if self.deletion.as_ref().is_some_and(DeletionWatch::is_deleted) {
+            return Err("the data directory has been deleted".to_owned());
+        }
+
+        let saved = description.write(&self.path);
+        self.is_pending.store(saved.is_err(), Ordering::Relaxed);
+        saved
+    }
+
+    /// Tries again to save the description, if that has failed.
+    pub(crate) fn save_pending(&self) -> Result<(), String> {
+        if self.is_pending.load(Ordering::Relaxed) { self.update(|_| {}) } else { Ok(()) }
     }
 }
 

@@ -18,8 +18,6 @@ use std::thread::{self, JoinHandle};
 use std::time::{Duration, Instant};
 
 const BEAT: Duration = Duration::from_secs(1);
-/// A beat that takes this long was not just delayed by a busy machine.
-const LATE_BEAT: Duration = Duration::from_secs(5);
 
 /// Ends cleanly when it is dropped.
 pub(super) struct JournalWriter {
@@ -52,7 +50,9 @@ impl JournalWriter {
                 let began = system_time();
                 let waiting = Instant::now();
                 match ended.recv_timeout(BEAT) {
-                    Err(RecvTimeoutError::Timeout) => add(absence(began, waiting.elapsed(), system_time()).into_iter().collect()),
+                    Err(RecvTimeoutError::Timeout) => {
+                        add(Incident::of_late_beat(began, waiting.elapsed(), system_time()).into_iter().collect())
+                    }
                     end => break end.unwrap_or_default(),
                 }
                 if let Some(files) = &mut files {
@@ -112,14 +112,6 @@ fn with_start(run: &LiveRun) -> Vec<Incident> {
     journal
 }
 
-/// What has delayed a beat that began at a time, took as long as `waited`, and ended `now`. A computer that sleeps does not count the
-/// time that threads wait.
-fn absence(at: Time, waited: Duration, now: Time) -> Option<Incident> {
-    let time = now.since(at);
-    let what = if time.saturating_sub(waited) >= LATE_BEAT { Happening::Slept { time } } else { Happening::Frozen { time } };
-    (time >= LATE_BEAT).then_some(Incident { at, what })
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -127,7 +119,8 @@ mod tests {
     #[test]
     fn late_beat_is_a_freeze_or_a_sleep() {
         let after = |waited, passed| {
-            absence(Time(0), Duration::from_secs(waited), Time(0) + Duration::from_secs(passed)).map(|incident| incident.what)
+            Incident::of_late_beat(Time(0), Duration::from_secs(waited), Time(0) + Duration::from_secs(passed))
+                .map(|incident| incident.what)
         };
         let time = Duration::from_secs(20);
         assert_eq!(

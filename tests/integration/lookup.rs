@@ -4,8 +4,8 @@ use crate::common::background::{Background, output_of, program, run_in};
 use crate::common::run;
 use rumormill::rpc::{PORT_OFFSET, TOKEN_VARIABLE, ports_of};
 use std::fs;
-use std::io::{BufRead, BufReader, Read};
-use std::net::TcpListener;
+use std::io::{BufRead, BufReader, Read, Write};
+use std::net::{Shutdown, TcpListener, TcpStream};
 use std::path::Path;
 use std::process::{Command, Stdio};
 
@@ -158,4 +158,50 @@ fn port_does_not_lead_to_another_node_whose_server_is_at_the_usual_distance() {
 
     let error = error_of(home, &format!("rpc mining_mine --node {port}"));
     assert!(error.contains("neighbor"), "{error}");
+}
+
+/// A free port, such that the one at [`PORT_OFFSET`] from it is free too.
+fn free_pair() -> u16 {
+    loop {
+        let upper = TcpListener::bind("127.0.0.1:0").unwrap();
+        let port = upper.local_addr().unwrap().port() - PORT_OFFSET;
+        if TcpListener::bind(("127.0.0.1", port)).is_ok() {
+            return port;
+        }
+    }
+}
+
+#[test]
+fn url_leads_to_exactly_its_port() {
+    let far = tempfile::tempdir().unwrap();
+    let home = tempfile::tempdir().unwrap();
+    let port = free_pair();
+    let alice = start(far.path(), &format!("node 0 --name alice --no-mine --rpc-port {port}"), "a");
+    let _bob = start(far.path(), &format!("node 0 --name bob --no-mine --rpc-port {}", port + PORT_OFFSET), "b");
+
+    for node in [format!("http://127.0.0.1:{port}"), format!("ws://localhost:{port}/"), port.to_string()] {
+        let (_, output, errors) = run(command(home.path(), &format!("rpc node_status --node {node}")));
+        assert!(output.contains("alice"), "{node}: {output}{errors}");
+    }
+
+    drop(alice);
+    let error = error_of(home.path(), &format!("rpc node_status --node http://127.0.0.1:{port}"));
+    assert!(error.contains("does not answer"), "{error}");
+}
+
+#[test]
+fn client_that_closes_its_side_gets_an_answer() {
+    let home = tempfile::tempdir().unwrap();
+    let _node = start(home.path(), "node 0 --no-mine", "node");
+    let address = fs::read_to_string(home.path().join("node/rpc-address")).unwrap();
+
+    let body = r#"{"jsonrpc":"2.0","id":1,"method":"mining_mine"}"#;
+    let headers = format!("Host: localhost\r\nAuthorization: Bearer {SHARED_TOKEN}\r\nContent-Type: application/json");
+    let mut stream = TcpStream::connect(address.trim()).unwrap();
+    write!(stream, "POST / HTTP/1.1\r\n{headers}\r\nContent-Length: {}\r\n\r\n{body}", body.len()).unwrap();
+    stream.shutdown(Shutdown::Write).unwrap();
+
+    let mut answer = String::new();
+    stream.read_to_string(&mut answer).unwrap();
+    assert!(answer.contains("\"result\":["), "{answer}");
 }

@@ -51,3 +51,4 @@ mod stories;
 mod summaries;
 mod sweep;
 mod waiting;
+mod waking;

@@ -1,6 +1,6 @@
 //! `rumormill stop` ends the node or the cluster that it names, and no other.
 
-use crate::common::background::{Background, output_of, start_in};
+use crate::common::background::{Background, output_of, result_when, start_in};
 use crate::common::lab::{self, copy, error_of, json_of, up, wait_for_file};
 use rumormill_node::store::DataDirectory;
 use std::fs;
@@ -97,4 +97,112 @@ fn cluster_is_stopped_by_the_new_name_of_its_directory() {
     output_of(home, "stop renamed");
     assert_ends_cleanly(cluster);
     assert_eq!(output_of(home, "stop renamed/n1"), "renamed/n1 isn't running\n");
+}
+
+#[test]
+fn node_that_could_not_save_is_named() {
+    let home = lab::home();
+    let home = home.path();
+    for (directory, arguments) in [("threads", "lab.toml"), ("processes", "lab.toml --processes")] {
+        let _cluster = up(home, directory, arguments);
+        output_of(home, "rpc lab_fault fault=disk_full=n1");
+        output_of(home, "rpc lab_fault 'fault=mine=1 node=n1'");
+        result_when(home, "node_status --node n1", |status| status["height"] == 1);
+
+        let error = error_of(home, &format!("stop {directory}"), 1);
+        assert!(error.contains("has stopped, but couldn't save everything: n1: the last blocks"), "{error}");
+    }
+}
+
+/// The test takes the part of the node.
+#[cfg(unix)]
+#[test]
+fn request_can_be_answered_by_another_user_and_on_a_full_disk() {
+    use crate::common::{TIMEOUT, run};
+    use std::os::unix::fs::PermissionsExt;
+    use std::time::{Duration, Instant};
+
+    let home = lab::home();
+    let home = home.path();
+    let directory = DataDirectory::open(&home.join("node")).unwrap();
+    let mut command = std::process::Command::new("sh");
+    command.args(["-c", "umask 077 && exec \"$0\" stop node", env!("CARGO_BIN_EXE_rumormill")]);
+    command.current_dir(home).env("XDG_DATA_HOME", home);
+    let stop = std::thread::spawn(|| run(command));
+
+    let path = home.join("node/stop-request");
+    let deadline = Instant::now() + TIMEOUT;
+    while !fs::metadata(&path).is_ok_and(|file| file.permissions().mode() & 0o666 == 0o666) {
+        assert!(Instant::now() < deadline, "there is no request that others can open");
+        std::thread::sleep(Duration::from_millis(20));
+    }
+    fs::File::options().write(true).open(&path).unwrap().set_len(80).unwrap();
+    drop(directory);
+
+    let (code, _, errors) = stop.join().unwrap();
+    assert_eq!(code, Some(1));
+    assert!(errors.contains("its disk is full"), "{errors}");
+}
+
+/// Windows deletes no directory with open files.
+#[cfg(unix)]
+mod deleted {
+    use super::*;
+    use crate::common::background::{run_in, wait_for};
+
+    const PROBLEM: &str = "its data directory has been deleted";
+
+    /// The process may create a file meanwhile.
+    fn delete(directory: &Path) {
+        assert!((0..10).any(|_| fs::remove_dir_all(directory).is_ok()));
+    }
+
+    #[test]
+    fn directory_is_a_problem_and_still_names_its_process() {
+        for line in ["node 0 --no-mine", "cluster lab.toml", "cluster lab.toml --processes"] {
+            let home = lab::home();
+            let home = home.path();
+            let process = start_in(home, &format!("{line} --data-dir own"));
+            output_of(home, "status own --wait");
+            delete(&home.join("own"));
+            wait_for(home, &["status", home.join("own").to_str().unwrap()], PROBLEM);
+
+            let (code, _, errors) = run_in(home, "stop own");
+            assert_eq!(code, Some(0), "{line}: {errors}");
+            assert!(errors.contains("was deleted"), "{line}: {errors}");
+            assert_ends_cleanly(process);
+        }
+    }
+
+    #[test]
+    fn node_is_found_after_all_of_the_users_data_is_gone() {
+        let home = lab::home();
+        let home = home.path();
+        let node = start_in(home, "node 0 --name alice --no-mine");
+        output_of(home, "status alice --wait");
+        delete(&home.join("rumormill"));
+
+        wait_for(home, &["status", "alice"], PROBLEM);
+        output_of(home, "stop alice");
+        assert_ends_cleanly(node);
+    }
+
+    #[test]
+    fn successor_at_the_same_path_keeps_running() {
+        let removals: [fn(&Path); 2] = [delete, |path| fs::rename(path, path.with_extension("old")).unwrap()];
+        for remove in removals {
+            let home = lab::home();
+            let home = home.path();
+            let alice = start_in(home, "node 0 --name alice --data-dir own --no-mine");
+            output_of(home, "status alice --wait");
+            remove(&home.join("own"));
+            let _bob = start_in(home, "node 0 --name bob --data-dir own --no-mine");
+            output_of(home, "status bob --wait");
+
+            output_of(home, "stop alice");
+            output_of(home, "rpc mining_mine --node own");
+            assert_ends_cleanly(alice);
+            assert!(home.join("own/running").exists(), "the successor's journal must stay open");
+        }
+    }
 }

@@ -337,6 +337,7 @@ impl<'a> ScenarioRunner<'a> {
         }
         // The clock of a simulation has whole microseconds.
         let elapsed = self.backend.elapsed().max(until);
+        self.skip_absences();
         self.checker.advance(elapsed);
         if due.is_some_and(|due| due <= elapsed) {
             self.on_due(elapsed);

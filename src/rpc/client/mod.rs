@@ -1,6 +1,7 @@
 //! Calls the server of a running node, in JSON-RPC over a WebSocket. [`Client::connect`] is a part of `lookup`, which finds that server.
 
 mod connection;
+mod dial;
 
 pub use crate::compat::moved_from_client::*;
 
@@ -155,7 +156,9 @@ pub(crate) async fn greet(endpoint: Endpoint) -> Result<Greeting, ConnectError> 
     let addresses = resolve(&endpoint.address).await?;
     let handshake = handshake(&endpoint)?;
 
-    let connecting = async { io::Result::Ok(Connection::open(TcpStream::connect(&addresses[..]).await?, handshake).await) };
+    let connecting = async {
+        io::Result::Ok(Connection::open(dial::first_to_connect(&addresses, TcpStream::connect).await?, handshake).await)
+    };
     let Ok(connected) = timeout(CONNECT_TIMEOUT, connecting).await else {
         return Err(ConnectError::Other(format!("no answer within {} s", CONNECT_TIMEOUT.as_secs())));
     };

@@ -70,6 +70,11 @@ impl Binding {
         response
     }
 
+    /// Whether some of the files have been deleted since the last call.
+    pub(super) fn forget_deleted(&self) -> bool {
+        lock(&self.directory).as_mut().is_some_and(RpcDirectory::forget_deleted)
+    }
+
     /// Waits until [`Binding::publish`] has to be called again.
     pub(super) async fn retry_due(&self) {
         let Some(retry) = *lock(&self.retry) else { return std::future::pending().await };

@@ -14,10 +14,11 @@ pub use access::Access;
 pub use binding::request_move;
 pub use json_rpc::{Caller, answer};
 
-use super::limits::{ACCEPT_RETRY, BODY, HEADERS, REQUEST_BYTES};
+use super::limits::{ACCEPT_RETRY, BODY, DELETION_CHECK, HEADERS, REQUEST_BYTES};
 use super::methods::Methods;
 use super::{Context, RpcDirectory, TOKEN_VARIABLE, token_variable};
 use crate::output::write_stderr;
+use crate::timer;
 use access::{Response, Rules, allow_origin, response};
 use binding::{Binding, MOVE};
 use connections::{ConnectionSlot, Connections, most_connections};
@@ -110,9 +111,10 @@ impl RpcServer {
         }
     }
 
-    /// The directory with its token: the data directory, or else a temporary one.
-    pub(crate) fn directory(&self) -> Option<PathBuf> {
-        Some(lock(&self.binding.directory).as_ref()?.path()?.to_owned())
+    /// A function that returns its current directory on the list of running servers.
+    pub(crate) fn listing(&self) -> Box<dyn Fn() -> Option<PathBuf> + Send> {
+        let binding = Arc::downgrade(&self.binding);
+        Box::new(move || Some(lock(&binding.upgrade()?.directory).as_ref()?.listed()?.to_owned()))
     }
 
     /// Removes the files in which clients find the server.
@@ -137,27 +139,36 @@ async fn serve(mut listener: TcpListener, service: Arc<Service>) {
     let connections = Arc::new(Connections::new(most_connections()));
     let mut http = http1::Builder::new();
     http.timer(TokioTimer::new()).header_read_timeout(HEADERS);
+    // Clients such as `nc -N` close their side once they have sent the request.
+    http.half_close(true);
     let mut stop = service.stop.clone();
     let mut failure = Failure::new(Arc::clone(&service.context));
+    let mut deletion_check = timer::every(DELETION_CHECK, Instant::now());
+    let mut has_lost_files = false;
     loop {
         let accepted = tokio::select! {
-                    accepted = listener.accept() => accepted,
-                    () = stopped(&mut stop) => return,
-                    () = service.binding.moves.notified() => {
-                        match service.binding.move_from(&listener).await {
-                            Ok(moved) => listener = moved,
-                            Err(error) => failure.begin(format!("the RPC server cannot leave its port to another node: {error}")),
-                        }
-                        continue;
-                    }
-                    () = service.binding.retry_due() => {
-                        if let Ok(address) = listener.local_addr() {
-         service.binding.publish(address);
-        }
-                        continue;
-                    }
-                    () = failure.is_over() => continue,
-                };
+            accepted = listener.accept() => accepted,
+            () = stopped(&mut stop) => return,
+            () = service.binding.moves.notified() => {
+                match service.binding.move_from(&listener).await {
+                    Ok(moved) => listener = moved,
+                    Err(error) => failure.begin(format!("the RPC server cannot leave its port to another node: {error}")),
+                }
+                continue;
+            }
+            () = service.binding.retry_due() => {
+                service.publish(&listener);
+                continue;
+            }
+            _ = deletion_check.tick() => {
+                if has_lost_files {
+                    service.publish(&listener);
+                }
+                has_lost_files = service.binding.forget_deleted();
+                continue;
+            }
+            () = failure.is_over() => continue,
+        };
         let stream = match accepted {
             Ok((stream, _)) => stream,
             // The client closed the connection before it was accepted, as macOS reports it.
@@ -240,6 +251,14 @@ struct Service {
 }
 
 impl Service {
+    fn publish(&self, listener: &TcpListener) {
+        // More may have been deleted since the last check.
+        self.binding.forget_deleted();
+        if let Ok(address) = listener.local_addr() {
+            self.binding.publish(address);
+        }
+    }
+
     async fn respond(&self, request: Request<Incoming>, slot: Arc<ConnectionSlot>) -> Response {
         let _busy = slot.busy();
         let pages = ["/health", "/ready", "/metrics"];

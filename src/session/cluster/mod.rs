@@ -61,7 +61,7 @@ pub(crate) fn run(settings: &ClusterSettings<'_>, preset: &Preset, shutdown: &Sh
 
     let result = cluster.serve(&plan, &site, shutdown);
 
-    let server = cluster.stop();
+    let server = cluster.stop(&plan, &site);
     if settings.protocols.has_failed_to_start() {
         site.abandon();
     }

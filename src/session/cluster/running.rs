@@ -41,9 +41,7 @@ impl RunningCluster {
     ) -> Result<Self, CliError> {
         let (sender, commands) = channel();
         let rpc = start_rpc(settings, plan, site, backend.as_ref(), &session, sender.clone())?;
-        if site.directory.is_none() {
-            stop_request::listen_beside(rpc.as_ref(), shutdown.clone())?;
-        }
+        stop_request::listen_beside(rpc.as_ref(), shutdown.clone())?;
 
         if let Some(text) = site.directory.as_ref().and_then(|directory| directory.unintended_start()) {
             warn(&session, text);
@@ -89,17 +87,36 @@ impl RunningCluster {
     }
 
     /// Returns the closed server, by which `rumormill stop` still finds a process that is waiting for the reader of its output.
-    pub(super) fn stop(mut self) -> Option<RpcServer> {
+    pub(super) fn stop(mut self, plan: &ClusterPlan<'_>, site: &Site) -> Option<RpcServer> {
         // The runner has ended, so the server has nobody left to pass its calls to.
         if let Some(server) = &self.rpc {
             server.close();
         }
+
+        stop_request::begin_saving();
         self.backend.stop();
+        let unsaved = unsaved(plan, site, &self.backend.take_failed());
+        stop_request::finish_saving(unsaved.clone());
 
         let end = self.session.info.start + self.backend.elapsed();
         self.session.close(end);
+        if let Some(reason) = unsaved {
+            write_stderr(format_args!("warning: the cluster couldn't save everything: {reason}"));
+        }
         self.rpc
     }
+}
+
+/// Why the data directory of a stopped cluster lacks something. `failed` has the nodes whose last commit has failed.
+fn unsaved(plan: &ClusterPlan<'_>, site: &Site, failed: &[(u32, String)]) -> Option<String> {
+    let directory = site.directory.as_ref()?;
+    let Some(((first, reason), others)) = failed.split_first() else { return directory.save_pending().err() };
+
+    let name = plan.preset.node_name(*first);
+    Some(match others.len() {
+        0 => format!("{name}: {reason}"),
+        count => format!("{name} and {count} more: {reason}"),
+    })
 }
 
 /// The dashboard is about to cover the terminal, so it shows the warning too.

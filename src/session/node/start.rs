@@ -18,8 +18,10 @@ use rumormill_node::chain::limits::MAX_MEMORY_PLOT;
 use rumormill_node::chain::{NodeId, PlotSource};
 use rumormill_node::net::{NodeBuilder, NodeClient, StartError, Upnp, Workers};
 use rumormill_node::proto::{Config, ProtocolFactories};
+use rumormill_node::store::limits::CHAIN_FILE;
 use rumormill_node::store::plot_file::{self, PlotFile};
 use rumormill_scenario::class::{Follower, Instruction, Reporter};
+use rumormill_scenario::run::DeletionWatch;
 use rumormill_scenario::state::model::{Abilities, UserCommand};
 use rumormill_scenario::{NodeClients, system_time};
 use std::path::{Path, PathBuf};
@@ -60,12 +62,17 @@ pub(super) async fn start(
     let (builder, instructions) = with_class(builder, plan, session);
     let node = builder.spawn().await.map_err(|error| start_error(&error))?;
 
-    let rpc = start_rpc(plan, &node, session, directory.as_deref())?;
-    match directory {
-        Some(directory) if rpc.is_some() => add_to_roster(plan, &node, directory),
-        Some(_) => {}
-        None => stop_request::listen_beside(rpc.as_ref(), shutdown.clone())?,
+    if let Some(deletion) = directory.as_deref().and_then(|directory| DeletionWatch::new(directory, CHAIN_FILE)) {
+        tokio::spawn(deletion.report_to(NodeClient::clone(&node)));
     }
+
+    let rpc = start_rpc(plan, &node, session, directory.as_deref())?;
+    if let Some(directory) = directory
+        && rpc.is_some()
+    {
+        add_to_roster(plan, &node, directory);
+    }
+    stop_request::listen_beside(rpc.as_ref(), shutdown.clone())?;
     session.failures.report_to(&node, session.log.as_ref());
 
     let (sender, commands) = unbounded_channel();

@@ -5,6 +5,7 @@ use super::plan::StartPlan;
 use super::start::RunningNode;
 use crate::output::report;
 use crate::rpc;
+use crate::session::stop_request;
 use crate::shutdown::Shutdown;
 use rumormill_node::net::StopError;
 use rumormill_scenario::system_time;
@@ -21,7 +22,10 @@ pub(super) async fn stop(
         server.withdraw();
     }
 
+    stop_request::begin_saving();
     let last_commit = running.node.stop().await;
+    stop_request::finish_saving(last_commit.as_ref().err().map(StopError::to_string));
+
     let failure = match (shutdown.failure(), &last_commit) {
         (Some(cause), _) => Some(cause.to_owned()),
         (None, Err(error)) => Some(error.to_string()),

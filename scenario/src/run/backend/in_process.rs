@@ -1,7 +1,7 @@
 //! Nodes on sockets in this process. A child process runs its one node in the same way.
 
-use super::NodeAction;
-use super::sockets::{Launcher, NodeStart, RunningNode};
+use super::sockets::{Launcher, NodeStart, RunningNode, UNFINISHED};
+use super::{DeletionWatch, NodeAction};
 use crate::limits::STOP;
 use crate::run::node_factory::{NodeFactory, NodePlan, node_keys};
 use rumormill_node::Node;
@@ -10,6 +10,7 @@ use rumormill_node::chain::NodeId;
 use rumormill_node::net::{NodeClient, StartError, Workers};
 use rumormill_node::proto::{Command, Config, EventSink};
 use rumormill_node::small_map::SmallMap;
+use rumormill_node::store::limits::CHAIN_FILE;
 use rumormill_node::store::{AddressFile, DataDirectory, DiskStore, DiskSwitch, SharedStore, Store, StoreError};
 use rumormill_node::util::lock;
 use std::cell::RefCell;
@@ -19,6 +20,7 @@ use std::rc::Rc;
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 use tokio::runtime::Handle;
+use tokio::task::JoinSet;
 
 /// Makes the random seeds of a node's runs differ.
 const RUN_SEED_FACTOR: u64 = 0xd1b5_4a32_d192_ed03;
@@ -31,6 +33,8 @@ pub(super) struct Storage {
     pub store: SharedStore,
     pub addresses: AddressFile,
     pub disk: DiskSwitch,
+    /// `None` in memory.
+    deletion: Option<DeletionWatch>,
 }
 
 impl Storage {
@@ -38,7 +42,7 @@ impl Storage {
     pub(super) fn new(store: Box<dyn Store>, addresses: AddressFile, path: PathBuf) -> Self {
         let disk = DiskSwitch::default();
         let store = SharedStore::new(store).with_disk(disk.clone(), path);
-        Self { store, addresses: addresses.with_disk(disk.clone()), disk }
+        Self { store, addresses: addresses.with_disk(disk.clone()), disk, deletion: None }
     }
 
     /// Opens or creates the data directory of a node, and locks it.
@@ -48,7 +52,8 @@ impl Storage {
         if store.load()?.is_none() {
             factory.preload(node, &mut store)?;
         }
-        Ok((Self::new(Box::new(store), AddressFile::in_directory(path), path.to_owned()), directory))
+        let storage = Self::new(Box::new(store), AddressFile::in_directory(path), path.to_owned());
+        Ok((Self { deletion: DeletionWatch::new(path, CHAIN_FILE), ..storage }, directory))
     }
 }
 
@@ -71,6 +76,8 @@ pub(super) struct LocalNode {
     /// The seed of the run, from which the ids of added nodes follow.
     seed: u64,
     disk: DiskSwitch,
+    /// They end with the node.
+    _tasks: JoinSet<()>,
 }
 
 impl LocalNode {
@@ -82,7 +89,7 @@ impl LocalNode {
         workers: Workers,
     ) -> Result<Self, StartError> {
         let NodePlan { config, keys, behavior, slow_writes, seed } = factory.node(start.node, start.bootstrap.clone());
-        let Storage { store, addresses, disk } = storage;
+        let Storage { store, addresses, disk, deletion } = storage;
         disk.set_full(start.disk_full);
         let mut builder = Node::builder(factory.spec.clone())
             .config(Config { realm: start.realm.clone(), ..config })
@@ -102,7 +109,14 @@ impl LocalNode {
         }
         let handle = builder.spawn().await?;
         handle.set_slow_writes(slow_writes);
-        let node = Self { handle, runtime: Handle::current(), ids: factory.ids.clone(), seed: factory.preset.seed, disk };
+
+        let mut tasks = JoinSet::new();
+        if let Some(deletion) = deletion {
+            tasks.spawn(deletion.report_to(NodeClient::clone(&handle)));
+        }
+
+        let node =
+            Self { handle, runtime: Handle::current(), ids: factory.ids.clone(), seed: factory.preset.seed, disk, _tasks: tasks };
         for (to, conditions) in &start.links {
             node.control(NodeAction::SetLink { to: *to, conditions: *conditions });
         }
@@ -143,10 +157,13 @@ impl RunningNode for LocalNode {
         self.runtime.block_on(self.handle.kill());
     }
 
-    fn wait(self: Box<Self>, deadline: Instant) {
+    fn wait(self: Box<Self>, deadline: Instant) -> Result<(), String> {
         let stop = self.handle.stop();
         // A node that misses the deadline ends with this process.
-        let _ = self.runtime.block_on(async { tokio::time::timeout_at(deadline.into(), stop).await });
+        match self.runtime.block_on(async { tokio::time::timeout_at(deadline.into(), stop).await }) {
+            Ok(last_commit) => last_commit.map_err(|error| error.to_string()),
+            Err(_) => Err(UNFINISHED.to_owned()),
+        }
     }
 }
 

@@ -1,6 +1,10 @@
 //! Runs the nodes of a scenario: in virtual time, on sockets in this process, or on sockets in a process per node.
 
 #[cfg(feature = "tcp")]
+mod deletion;
+#[cfg(feature = "tcp")]
+mod heartbeat;
+#[cfg(feature = "tcp")]
 mod in_process;
 #[cfg(feature = "tcp")]
 mod processes;
@@ -8,6 +12,8 @@ mod simulation;
 #[cfg(feature = "tcp")]
 mod sockets;
 
+#[cfg(feature = "tcp")]
+pub use deletion::DeletionWatch;
 #[cfg(feature = "tcp")]
 pub use in_process::NodeClients;
 #[cfg(feature = "tcp")]
@@ -18,6 +24,7 @@ pub use sockets::SocketBackend;
 
 use crate::preset::traffic::Payment;
 use crate::preset::{DoubleSpend, EngineKind};
+use crate::state::Incident;
 use rumormill_node::capture::{Entry, Query, Scope};
 use rumormill_node::chain::{Hash256, NodeId};
 use rumormill_node::link::LinkConditions;
@@ -168,7 +175,12 @@ pub trait Backend {
     /// Where a node listens, or listened last.
     fn address(&self, node: u32) -> Option<SocketAddr>;
 
-    /// Nodes that ended unexpectedly since the last call, with the reason.
+    /// The times since the last call in which the machine slept or this process was frozen. Virtual time has none.
+    fn take_absences(&mut self) -> Vec<Incident> {
+        Vec::new()
+    }
+
+    /// Nodes that ended unexpectedly since the last call, with the reason. After [`Backend::stop`], those that couldn't save everything.
     fn take_failed(&mut self) -> Vec<(u32, String)> {
         Vec::new()
     }

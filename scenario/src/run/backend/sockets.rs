@@ -1,6 +1,7 @@
 //! The backend on loopback sockets, in real time. A [`Launcher`] decides whether a node runs in this process or in a separate
 //! one.
 
+use super::heartbeat::Heartbeat;
 use super::in_process::AllStorage;
 use super::processes::{self, RunDirectory};
 use super::{Backend, NodeAction, NodeClients, clock_time, in_process, system_time};
@@ -8,6 +9,7 @@ use crate::limits::STOP;
 use crate::measure::total_resident_memory;
 use crate::preset::{EngineKind, Preset};
 use crate::run::node_factory::NodeFactory;
+use crate::state::Incident;
 use rumormill_node::capture::{Entry, Query, Scope};
 use rumormill_node::chain::NodeId;
 use rumormill_node::link::LinkConditions;
@@ -20,6 +22,9 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 use tokio::runtime::Handle;
+
+/// Why a node that hasn't completed its shutdown may have lost something.
+pub(super) const UNFINISHED: &str = "it didn't finish shutting down, so its last blocks may not be stored";
 
 /// How to start a node this time.
 #[derive(Clone, Debug, Default, PartialEq, serde::Serialize, serde::Deserialize)]
@@ -57,8 +62,8 @@ pub(super) trait RunningNode {
         None
     }
     fn kill(self: Box<Self>);
-    /// Waits until a node that was shut down has ended; ends it at `deadline`.
-    fn wait(self: Box<Self>, deadline: Instant);
+    /// Waits until a node that was shut down has ended; ends it at `deadline`. Fails unless it has saved everything.
+    fn wait(self: Box<Self>, deadline: Instant) -> Result<(), String>;
 }
 
 #[derive(Default)]
@@ -103,6 +108,9 @@ pub struct SocketBackend {
     start_ms: u64,
     start: Time,
     events: EventSink,
+    heartbeat: Heartbeat,
+    /// The nodes that couldn't save everything when the run stopped, with the reason.
+    unsaved: Vec<(u32, String)>,
 }
 
 impl SocketBackend {
@@ -171,6 +179,8 @@ impl SocketBackend {
             start_ms,
             start: Time::default(),
             events: Arc::new(|_| {}),
+            heartbeat: Heartbeat::start(),
+            unsaved: Vec::new(),
         };
         (0..preset.nodes.count).for_each(|_| backend.add_node());
         // That may have mined the chain that the nodes start with, so the run starts only now.
@@ -184,7 +194,8 @@ impl SocketBackend {
         if let Some(previous) = slot.running.take() {
             // It was shut down, but may not have ended yet.
             previous.control(NodeAction::Command(Command::Shutdown));
-            previous.wait(Instant::now() + STOP);
+            // It downloads again whatever it has lost.
+            let _ = previous.wait(Instant::now() + STOP);
         }
         if slot.start.run == 0 {
             slot.start.bootstrap = neighbors;
@@ -275,8 +286,12 @@ impl Backend for SocketBackend {
         self.nodes.get(node as usize)?.start.address
     }
 
+    fn take_absences(&mut self) -> Vec<Incident> {
+        self.heartbeat.take_absences()
+    }
+
     fn take_failed(&mut self) -> Vec<(u32, String)> {
-        let mut failed = Vec::new();
+        let mut failed = std::mem::take(&mut self.unsaved);
         for (node, slot) in (0..).zip(&mut self.nodes) {
             if let Some(reason) = slot.running.as_mut().and_then(|running| running.exit_reason()) {
                 slot.running = None;
@@ -302,14 +317,17 @@ impl Backend for SocketBackend {
     }
 
     fn stop(&mut self) {
-        let running: Vec<_> = self.nodes.iter_mut().filter_map(|slot| slot.running.take()).collect();
-        for node in &running {
+        let running: Vec<_> =
+            (0..).zip(&mut self.nodes).filter_map(|(index, slot)| Some((index, slot.running.take()?))).collect();
+        for (_, node) in &running {
             node.control(NodeAction::Command(Command::Shutdown));
         }
         // They stop in parallel, so they share one deadline.
         let deadline = Instant::now() + STOP;
-        for node in running {
-            node.wait(deadline);
+        for (index, node) in running {
+            if let Err(reason) = node.wait(deadline) {
+                self.unsaved.push((index, reason));
+            }
         }
     }
 }

@@ -207,6 +207,12 @@ impl FaultScheduler {
         }
     }
 
+    /// Leaves out the traffic and the random faults that were due before `elapsed`. Both go on from there at their rates.
+    pub(super) fn skip_recurring(&mut self, elapsed: Duration) {
+        self.traffic.skip_to(elapsed);
+        self.random.skip_to(elapsed);
+    }
+
     /// Begins no new faults and traffic, so that the nodes can agree.
     pub fn begin_grace_period(&mut self) {
         self.is_in_grace_period = true;

@@ -84,6 +84,15 @@ impl RandomFaults {
         Some(occurrence)
     }
 
+    /// Replaces each occurrence before `now` with one that is drawn from there.
+    pub(super) fn skip_to(&mut self, now: Duration) {
+        while self.next_due().is_some_and(|at| at < now)
+            && let Some(Occurrence { fault, node, number, .. }) = self.next.pop_first()
+        {
+            self.schedule(now, fault, node, number + 1);
+        }
+    }
+
     /// Draws the groups of a random partition among `count` nodes, which depend on the time. Other faults stay as they are.
     pub(super) fn draw_groups(&self, entry: &mut TimelineEntry, count: u32) {
         let Fault::RandomPartition { groups } = entry.fault.kind else { return };

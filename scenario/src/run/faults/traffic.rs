@@ -57,6 +57,14 @@ impl Traffic {
         })
     }
 
+    pub(super) fn skip_to(&mut self, now: Duration) {
+        for flow in &mut self.0 {
+            if flow.next.is_some_and(|due| due < now) {
+                flow.schedule(now);
+            }
+        }
+    }
+
     pub(super) fn pause(&mut self) {
         self.0.iter_mut().for_each(|flow| flow.next = None);
     }

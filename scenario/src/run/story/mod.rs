@@ -143,6 +143,11 @@ impl Story {
         self.observer.on_reading(run);
     }
 
+    /// The run has slept for this long since the last reading.
+    pub(super) fn on_absence(&mut self, length: Duration) {
+        self.observer.on_absence(length);
+    }
+
     /// The user has sent a command to a node.
     pub(super) const fn on_command(&mut self) {
         self.observer.commands += 1;

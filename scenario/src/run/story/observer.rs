@@ -30,6 +30,12 @@ impl Observer {
         }
     }
 
+    /// Leaves the time out of the next rate.
+    pub(super) fn on_absence(&mut self, length: Duration) {
+        let (read_at, _) = &mut self.last_reading;
+        *read_at = read_at.saturating_add(length);
+    }
+
     /// What the measures of this moment are taken of.
     pub(super) fn scope<'a>(&'a self, run: RunView<'a>) -> Scope<'a> {
         let story = StoryFacts {

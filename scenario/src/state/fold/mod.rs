@@ -28,6 +28,7 @@ use rumormill_node::chain::NodeId;
 use rumormill_node::proto::{Event, Time};
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
+use std::ops::Range;
 use std::time::Duration;
 
 #[derive(Clone, Default)]
@@ -49,6 +50,8 @@ pub(crate) struct Fold {
     journals: BTreeMap<u32, Journal>,
     /// Rises whenever a journal or a name changes.
     revision: u64,
+    /// When a node last slept or was frozen. Unless they are watched, all nodes do that together.
+    last_absence: Option<Range<RunTime>>,
 
     kind: RunKind,
     /// The run time zero.
@@ -261,6 +264,19 @@ impl Fold {
         }
         self.revision += 1;
         Some(self.journals.entry(index).or_default())
+    }
+
+    /// Keeps a sleep or a freeze out of the rates, unless it was before the observer's time.
+    pub(crate) fn note_absence(&mut self, index: u32, from: Time, until: Time) {
+        let absence = self.run_time(from)..self.run_time(until);
+        if absence.end <= self.began {
+            return;
+        }
+
+        if let Some(node) = self.nodes.get_mut(&index) {
+            node.sync.forget_speed();
+        }
+        self.last_absence = Some(absence);
     }
 
     pub(crate) fn add_to_journal(&mut self, index: u32, incident: Incident) {

@@ -2,7 +2,7 @@
 
 use super::{Fold, NodeTopics, goal};
 use crate::state::limits::{REPORT_GAP, TRAFFIC_SAMPLES};
-use crate::state::model::{BlockPlace, Node, RunKind, Snapshot};
+use crate::state::model::{BlockPlace, Node, RunKind, Severity, Snapshot, TrackRecord, Trouble};
 use crate::state::topics::bounded::push_bounded;
 use crate::state::topics::time::RunTime;
 use std::collections::BTreeMap;
@@ -52,15 +52,22 @@ impl Fold {
             topics.fill(&mut node, now, goal(ends.get(&index), best));
             topics.breaks.fill(&mut node, now, &self.names);
             node.outdated_since = self.outdated_since(topics, &node, now).map(RunTime::output);
-            if self.kind == RunKind::Watch
-                && let Some(journal) = self.journals.get(&index)
-            {
+            if self.kind != RunKind::Watch {
+                node.record = if node.is_running() { self.record_of_absence() } else { None };
+            } else if let Some(journal) = self.journals.get(&index) {
                 node.record = Some(journal.record(self.began.output(), now.output()));
                 node.has_stopped_cleanly = topics.lifecycle.is_down() && !node.is_silent && journal.ends_cleanly();
             }
             nodes.push(node);
         }
         nodes
+    }
+
+    fn record_of_absence(&self) -> Option<TrackRecord> {
+        let absence = self.last_absence.as_ref()?;
+        let from = absence.start.output();
+        let trouble = Trouble { from, until: absence.end.output(), severity: Severity::Warning, is_planned: false };
+        Some(TrackRecord { since: from, troubles: vec![trouble], ..TrackRecord::default() })
     }
 
     /// After a sleep, the last reports of a watched node are old until the next one arrives, and a node knows nothing about the chain

@@ -290,7 +290,7 @@ pub struct Node {
     pub is_silent: bool,
     /// It is watched, and does not tell what happened before: its numbers of blocks and reorgs are too low.
     pub lacks_history: bool,
-    /// Only watched nodes have one.
+    /// Only watched nodes have one, and others that run after a sleep or a freeze.
     #[serde(skip)]
     pub record: Option<TrackRecord>,
     pub dials: Dials,

@@ -42,7 +42,7 @@ impl RecentEvent {
     }
 }
 
-/// How a watched node has fared.
+/// How a watched node has fared. That of any other node has only its latest sleep or freeze.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct TrackRecord {
     /// Nothing is known of the time before.

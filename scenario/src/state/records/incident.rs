@@ -7,6 +7,9 @@ use rumormill_node::util::sanitize;
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
+/// A beat that takes this long was not just delayed by a busy machine.
+const LATE_BEAT: Duration = Duration::from_secs(5);
+
 /// An entry of a node's journal. Data directories and recordings contain it as JSON.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Incident {
@@ -16,6 +19,22 @@ pub struct Incident {
 }
 
 impl Incident {
+    /// The sleep or freeze that has delayed a thread which wakes up every second. Its beat began `at`, took as long as `waited`, and
+    /// ended `now`. A computer that sleeps does not count the time that threads wait.
+    pub fn of_late_beat(at: Time, waited: Duration, now: Time) -> Option<Self> {
+        let time = now.since(at);
+        let what = if time.saturating_sub(waited) >= LATE_BEAT { Happening::Slept { time } } else { Happening::Frozen { time } };
+        (time >= LATE_BEAT).then_some(Self { at, what })
+    }
+
+    /// Its beginning and its end, if it is a sleep or a freeze.
+    pub(crate) fn absence(&self) -> Option<(Time, Time)> {
+        match self.what {
+            Happening::Slept { time } | Happening::Frozen { time } => Some((self.at, self.at + time)),
+            _ => None,
+        }
+    }
+
     /// Changes its time from a clock that shows `theirs` to one that shows `ours`.
     pub(crate) fn move_clock(&mut self, theirs: Time, ours: Time) {
         self.at = Time(ours.0.saturating_sub(theirs.0.saturating_sub(self.at.0)));

@@ -61,6 +61,9 @@ impl RunState {
             }
 
             RunEvent::Incidents { node, incidents } => {
+                for (from, until) in incidents.iter().filter_map(Incident::absence) {
+                    self.fold.note_absence(*node, from, until);
+                }
                 let Some(journal) = self.fold.journal_mut(*node) else { return };
                 for incident in incidents {
                     journal.add(incident.clone());

@@ -1,5 +1,6 @@
 //! The newest blocks as cards, from left to right by height, with a row for each branch. The waiting payments are the last card.
 
+mod block_time;
 pub(super) mod lanes;
 
 use super::chain::heaviest_branch;
@@ -8,20 +9,18 @@ use crate::canvas::line_writer::width;
 use crate::state::RenderContext;
 use crate::style::palette::NODE_COLORS;
 use crate::style::theme::Tint;
+use block_time::block_time;
 use ratatui::layout::Rect;
 use ratatui::style::Style;
 use rumormill_node::small_map::SmallMap;
-use rumormill_scenario::state::model::{BlockPlace, ChainBlock, Node, Snapshot};
+use rumormill_scenario::state::model::{BlockPlace, ChainBlock, Node};
 use rumormill_scenario::values::format;
-use std::time::Duration;
 
 /// Columns of a card, and of the gap before it.
 const CARD: u16 = 12;
 const GAP: u16 = 1;
 /// Most rows of a card. It has fewer where the branches need the room.
 const ROWS: u16 = 4;
-/// Blocks over which the time between them is averaged.
-const AVERAGED_BLOCKS: usize = 20;
 const MAX_LANES: usize = 3;
 
 /// The blocks that fit into a width.
@@ -189,24 +188,6 @@ fn payments(ctx: &RenderContext<'_>, count: u64) -> String {
     }
 }
 
-/// For how long mining has gone on without a break, as far as the view can tell: the longest uptime of a miner, or else of any node.
-fn mining_time(snapshot: &Snapshot) -> Option<Duration> {
-    let running = snapshot.nodes.iter().filter(|node| node.is_running());
-    let first = running.min_by_key(|node| (node.mining.is_none(), node.started_at))?;
-    Some(snapshot.clock.elapsed.saturating_sub(first.started_at))
-}
-
-/// The mean time between the last blocks that all nodes have. Those from before a break in mining don't count.
-fn block_time(snapshot: &Snapshot) -> Option<Duration> {
-    let mining_time = mining_time(snapshot)?;
-    let shared = snapshot.chain.iter().rev().filter(|block| block.place == BlockPlace::Shared);
-    let mut blocks = shared.take_while(|block| block.age_at(snapshot.clock.elapsed) <= mining_time).take(AVERAGED_BLOCKS);
-    let (last, first) = (blocks.next()?, blocks.last()?);
-    let [oldest, newest] = [first, last].map(|block| block.age_at(snapshot.clock.elapsed));
-    let count = u32::try_from(last.height.saturating_sub(first.height)).ok().filter(|count| *count >= 4)?;
-    Some(oldest.checked_sub(newest)? / count).filter(|time| !time.is_zero())
-}
-
 /// What the rows and the symbols mean, as far as there is room in a frame of this width.
 fn note(ctx: &RenderContext<'_>, rows: u16, columns: u16) -> String {
     let (snapshot, mark) = (ctx.snapshot, if rows > 1 { "dashed" } else { "in parentheses" });
@@ -223,7 +204,8 @@ fn note(ctx: &RenderContext<'_>, rows: u16, columns: u16) -> String {
         heaviest.filter(|_| ctx.ui.summary.has_fork),
         snapshot.chain.iter().any(|block| block.stream > 0).then(|| "a row for each stream".to_owned()),
         (rows > 2).then(|| format!("{} is a payment", ctx.glyphs.in_block)),
-        block_time(snapshot).map(|time| format!("a block every {}", format::millis(time))),
+        block_time(snapshot, ctx.ui.selected_node().and_then(|node| node.branch))
+            .map(|time| format!("a block every {}", format::millis(time))),
     ];
     let mut texts = (0..=notes.len()).rev().map(|count| ctx.join(notes[..count].iter().cloned()));
     texts.find(|text| width(text) + " Chain ".len() + 8 <= columns.into()).unwrap_or_default()
@@ -315,33 +297,5 @@ impl Joints {
             let (symbol, style) = (ctx.glyphs.set.choose(Self::SYMBOLS[sides], ascii), ctx.theme.border);
             ctx.line(Rect::new(x, y, 1, 1).intersection(area)).put(symbol, style);
         }
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use rumormill_scenario::state::model::{Clock, Mining, NodeState};
-
-    const SECOND: Duration = Duration::from_secs(1);
-
-    fn node(started: u32, mines: bool) -> Node {
-        Node { state: NodeState::Ok, started_at: started * SECOND, mining: mines.then(Mining::default), ..Node::default() }
-    }
-
-    /// The block time at 1,000 s, after six blocks 2 s apart, a gap, and some blocks 4 s apart from 904 s on.
-    fn after_gap(later_blocks: u32, nodes: Vec<Node>) -> Option<Duration> {
-        let times = (1..=6).map(|block| 2 * block).chain((1..=later_blocks).map(|block| 900 + 4 * block));
-        let chain = (1..).zip(times).map(|(height, at)| ChainBlock { height, at: at * SECOND, ..ChainBlock::default() });
-        let clock = Clock { elapsed: 1_000 * SECOND, ..Clock::default() };
-        block_time(&Snapshot { chain: chain.collect(), nodes, clock, ..Snapshot::default() })
-    }
-
-    #[test]
-    fn block_time_leaves_out_the_time_without_a_miner() {
-        assert_eq!(after_gap(5, vec![node(900, true)]), Some(4 * SECOND));
-        assert_eq!(after_gap(5, vec![node(0, false), node(900, true), node(990, true)]), Some(4 * SECOND));
-        assert_eq!(after_gap(2, vec![node(900, true)]), None);
-        assert_eq!(after_gap(5, vec![node(0, true), node(900, true)]), Some(Duration::from_millis(91_800)));
     }
 }

@@ -137,6 +137,6 @@ async fn serve<T>(node: LocalNode, mut requests: mpsc::UnboundedReceiver<Request
             _ = &mut shutdown => break,
         }
     }
-    // The node has reported a failed commit as a warning.
-    let _ = node.handle.stop().await;
+    let last_commit = node.handle.stop().await;
+    send(&Response::Stopped(last_commit.map_err(|error| error.to_string())));
 }

@@ -75,6 +75,8 @@ pub(super) enum Response<'a> {
     Event(Cow<'a, NodeEvent>),
     /// Answers [`Request::Captured`], which it repeats.
     Captured(Query, Option<Vec<Entry>>),
+    /// The node has shut down, and has saved everything or says why not.
+    Stopped(Result<(), String>),
 }
 
 /// Encodes a value as a line.
@@ -157,7 +159,7 @@ impl RunDirectory {
         let lock = path.join(LOCK_FILE);
         let is_own = || Some(owner(&self.path)? == owner(path)? && fs::symlink_metadata(path).ok()?.is_dir());
         let is_complete = || fs::symlink_metadata(&lock).is_ok_and(|file| file.is_file() && file.len() > 0);
-        let is_unlocked = || File::open(&lock).is_ok_and(|file| file.try_lock().is_ok());
+        let is_unlocked = || File::open(&lock).is_ok_and(|file| file.try_lock_shared().is_ok());
         has_prefix && path != self.path && is_own() == Some(true) && is_complete() && is_unlocked()
     }
 }

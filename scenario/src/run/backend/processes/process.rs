@@ -3,7 +3,7 @@
 use super::{CHILD_COMMAND, ChildSetup, Request, Response, read_line, to_line};
 use crate::limits::{CHILD_REQUESTS, CHILD_START_TIMEOUT, CHILD_STDERR_TAIL};
 use crate::run::backend::NodeAction;
-use crate::run::backend::sockets::RunningNode;
+use crate::run::backend::sockets::{RunningNode, UNFINISHED};
 use rumormill_node::capture::{Entry, Query};
 use rumormill_node::proto::{EventSink, NodeEvent};
 use rumormill_node::util::{lock, sanitize};
@@ -36,6 +36,8 @@ struct Shared {
     /// The latest answer to a [`Request::Captured`].
     captured: Mutex<Option<(Query, Option<Vec<Entry>>)>>,
     has_captured: Condvar,
+    /// From [`Response::Stopped`].
+    last_commit: Mutex<Option<Result<(), String>>>,
 }
 
 impl Shared {
@@ -69,6 +71,7 @@ impl Process {
             exit_reason: Mutex::default(),
             captured: Mutex::default(),
             has_captured: Condvar::new(),
+            last_commit: Mutex::default(),
         });
         let (requests, request_receiver) = sync_channel(CHILD_REQUESTS);
         let (started, start_result) = sync_channel(1);
@@ -145,10 +148,11 @@ impl RunningNode for Process {
         self.reap();
     }
 
-    fn wait(mut self: Box<Self>, deadline: Instant) {
+    fn wait(mut self: Box<Self>, deadline: Instant) -> Result<(), String> {
         // Nothing more is sent: this returns when the other end is dropped, or at the deadline.
         let _ = self.start_result.recv_timeout(deadline.saturating_duration_since(Instant::now()));
         self.reap();
+        lock(&self.shared.last_commit).take().unwrap_or_else(|| Err(UNFINISHED.to_owned()))
     }
 }
 
@@ -174,6 +178,7 @@ fn read_responses(
         match read_line(&mut output, &mut line) {
             Ok(true) => match serde_json::from_slice(&line) {
                 Ok(Response::Started(result)) => drop(started.try_send(result)),
+                Ok(Response::Stopped(result)) => *lock(&shared.last_commit) = Some(result),
                 Ok(Response::Event(event)) => events(NodeEvent { node, ..event.into_owned() }),
                 Ok(Response::Captured(query, entries)) => {
                     *lock(&shared.captured) = Some((query, entries));

@@ -148,11 +148,7 @@ impl Journal {
 
     /// The beginning and the end of the latest time in which the node was asleep or frozen, unless it has started since.
     pub(crate) fn last_absence(&self) -> Option<(Time, Time)> {
-        let last = about_runs(&self.incidents).next_back()?;
-        match last.what {
-            Happening::Slept { time } | Happening::Frozen { time } => Some((last.at, last.at + time)),
-            _ => None,
-        }
+        about_runs(&self.incidents).next_back()?.absence()
     }
 }
 

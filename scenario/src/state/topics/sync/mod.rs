@@ -233,6 +233,14 @@ impl SyncState {
         Some((catch_up.received(), catch_up.earlier().saturating_add(current)))
     }
 
+    /// Measures the speed of the download anew.
+    pub(crate) fn forget_speed(&mut self) {
+        self.progress.forget_rate();
+        for download in self.downloads.values_mut() {
+            download.progress = None;
+        }
+    }
+
     /// When the download of a chain that is known to exist last made progress, if that was too long ago.
     fn stalled_since(&self, now: RunTime, node: &Node) -> Option<RunTime> {
         let is_behind = self.target > node.height || node.state == NodeState::Syncing;

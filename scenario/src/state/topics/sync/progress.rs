@@ -48,6 +48,12 @@ impl Progress {
         self.rate = Some(self.rate.map_or(measured, |rate| rate * weight + measured * (1.0 - weight)));
     }
 
+    /// The next reading counts as the first.
+    pub(super) const fn forget_rate(&mut self) {
+        self.rate = None;
+        self.pause = None;
+    }
+
     /// Blocks per second, unless the next block is so late that the rate says nothing about the rest.
     pub(crate) fn rate(&self, now: RunTime) -> Option<f64> {
         let rate = self.rate?;

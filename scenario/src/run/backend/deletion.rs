@@ -1,0 +1,53 @@
+//! Notices that a data directory has been deleted. Writes to its open files still succeed, so nothing else would.
+
+use rumormill_node::net::NodeClient;
+use rumormill_node::proto::Command;
+use rumormill_node::util::sanitize;
+use std::fs::File;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::time::Duration;
+
+/// The part of the node that fails.
+const PART: &str = "directory";
+const POLL: Duration = Duration::from_secs(1);
+
+/// Follows a file of a data directory. It is kept open, so a rename is no deletion, and a new file at its path hides none.
+#[derive(Clone, Debug)]
+pub struct DeletionWatch {
+    directory: PathBuf,
+    file: Arc<File>,
+}
+
+impl DeletionWatch {
+    /// `None` if the file can't be opened.
+    pub fn new(directory: &Path, file_name: &str) -> Option<Self> {
+        let file = File::open(directory.join(file_name)).ok()?;
+        Some(Self { directory: directory.to_owned(), file: Arc::new(file) })
+    }
+
+    /// Whether the file is gone.
+    pub fn is_deleted(&self) -> bool {
+        match self.file.metadata() {
+            #[cfg(unix)]
+            Ok(metadata) => std::os::unix::fs::MetadataExt::nlink(&metadata) == 0,
+            // Windows doesn't rename a directory in which a process has open files.
+            #[cfg(not(unix))]
+            Ok(_) => !self.directory.exists(),
+            Err(error) => error.kind() == std::io::ErrorKind::StaleNetworkFileHandle,
+        }
+    }
+
+    /// Waits for the deletion, and makes it one of the node's problems.
+    pub async fn report_to(self, node: NodeClient) {
+        while !self.is_deleted() {
+            tokio::time::sleep(POLL).await;
+        }
+
+        let directory = sanitize(&self.directory.to_string_lossy());
+        let error = format!(
+            "its data directory has been deleted, so nothing is saved until it's stopped and started again ({directory})"
+        );
+        node.command(Command::Report { part: PART.into(), error: Some(error) });
+    }
+}

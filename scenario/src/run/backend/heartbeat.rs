@@ -1,0 +1,56 @@
+//! Notices when this process has not run, because the machine slept or the process was suspended.
+//!
+//! The runner can't tell by itself, since it is also late when a node takes long to start. So a thread that does nothing else keeps
+//! the beat meanwhile.
+
+use super::system_time;
+use crate::state::Incident;
+use rumormill_node::proto::Time;
+use rumormill_node::util::lock;
+use std::sync::{Arc, Mutex};
+use std::thread;
+use std::time::{Duration, Instant};
+
+const BEAT: Duration = Duration::from_secs(1);
+
+/// Its thread ends after it is dropped.
+pub(super) struct Heartbeat(Arc<Mutex<Beats>>);
+
+struct Beats {
+    last_time: Time,
+    last_instant: Instant,
+    absences: Vec<Incident>,
+}
+
+impl Heartbeat {
+    pub(super) fn start() -> Self {
+        let beats = Arc::new(Mutex::new(Beats { last_time: system_time(), last_instant: Instant::now(), absences: Vec::new() }));
+
+        let shared = Arc::downgrade(&beats);
+        let keep_beating = move || {
+            while let Some(beats) = shared.upgrade() {
+                lock(&beats).beat();
+                thread::sleep(BEAT);
+            }
+        };
+        // Without the thread, a slow start of a node counts as a freeze too.
+        let _ = thread::Builder::new().name("heartbeat".to_owned()).spawn(keep_beating);
+        Self(beats)
+    }
+
+    pub(super) fn take_absences(&self) -> Vec<Incident> {
+        let mut beats = lock(&self.0);
+        // The caller may have woken up before the thread.
+        beats.beat();
+        std::mem::take(&mut beats.absences)
+    }
+}
+
+impl Beats {
+    fn beat(&mut self) {
+        let now = system_time();
+        self.absences.extend(Incident::of_late_beat(self.last_time, self.last_instant.elapsed(), now));
+        self.last_time = now;
+        self.last_instant = Instant::now();
+    }
+}
