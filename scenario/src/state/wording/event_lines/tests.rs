@@ -245,7 +245,7 @@ fn times_have_the_chosen_form_and_end_with_the_year_9999() {
         let mut out = Vec::new();
         let mut lines = Lines::new(&mut out, Format::Plain, names()).with_time(form, AT);
         lines.write(&NodeEvent { at, node: 0, event: Event::Stopped }).unwrap();
-        lines.control(at, &RunEvent::fault("restart n0".to_owned())).unwrap();
+        lines.line(&Record::Control { at, control: RunEvent::fault("restart n0".to_owned()) }).unwrap();
         lines.flush().unwrap();
         assert_eq!(String::from_utf8(out).unwrap(), format!("{time} n0 stopped\n{time} restart n0\n"));
     }
@@ -326,7 +326,7 @@ fn text_lines_have_at_most_the_chosen_level() {
         for event in [Event::Warning { text: "full".into() }, Event::Stopped, Event::Mining { height: 1, difficulty: 1 }] {
             lines.write(&node_event(event)).unwrap();
         }
-        lines.control(AT, &RunEvent::Down { node: 0, reason: "killed".into() }).unwrap();
+        lines.line(&Record::Control { at: AT, control: RunEvent::Down { node: 0, reason: "killed".into() } }).unwrap();
         drop(lines);
         String::from_utf8(out).unwrap().lines().count()
     };
