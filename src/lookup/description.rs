@@ -35,13 +35,26 @@ pub(crate) struct Description {
     /// The values of `--protocol`. They only remind the user: a directory may come from anyone, so nothing in it is ever run.
     #[serde(default)]
     pub protocols: Vec<String>,
+    /// Whether the file was last written by 0.1.3, which runs every cluster without a realm.
+    #[serde(skip)]
+    pub(super) predates_realms: bool,
 }
 
 impl Description {
     /// That of a cluster whose nodes have yet to start. `preset` is TOML.
     pub(crate) fn new(directory: &Path, name: String, preset: String, start_ms: u64) -> Self {
         let origin = Fingerprint::of(directory);
-        Self { format: FORMAT, name, start_ms, first_port: None, network: None, preset, origin, protocols: Vec::new() }
+        Self {
+            format: FORMAT,
+            name,
+            start_ms,
+            first_port: None,
+            network: None,
+            preset,
+            origin,
+            protocols: Vec::new(),
+            predates_realms: false,
+        }
     }
 
     /// What keeps the nodes in this directory apart from those in its copies, which have the same chain, keys and address books.
@@ -51,6 +64,11 @@ impl Description {
     pub(crate) fn realm(&self, directory: &Path) -> Option<String> {
         let own = Fingerprint::of(directory)?;
         (self.origin.as_ref() != Some(&own)).then(|| own.as_str().to_owned())
+    }
+
+    /// Whether guests may join without the realm. A directory of 0.1.3 may well be the original, whose guests know no realms.
+    pub(crate) fn is_realm_open(&self) -> bool {
+        self.origin.is_none()
     }
 
     /// Reads the description in a directory; `None` if it has none.
@@ -65,7 +83,11 @@ impl Description {
         if let Some(format) = value["format"].as_u64().filter(|format| *format != FORMAT) {
             return Err(unusable(directory, format!("it has format {format}, and this version reads {FORMAT}. Use a newer one")));
         }
-        Self::deserialize(value).map(Some).map_err(|error| unusable(directory, error))
+
+        // Later releases write `null` if they don't know the origin.
+        let predates_realms = value.get("origin").is_none();
+        let description = Self::deserialize(value).map_err(|error| unusable(directory, error))?;
+        Ok(Some(Self { predates_realms, ..description }))
     }
 
     /// The stored preset, with the changes of `--set`.

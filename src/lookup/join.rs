@@ -9,7 +9,11 @@ use std::path::Path;
 pub(crate) struct JoinPoint {
     pub preset: Preset,
     pub start_ms: u64,
+    /// The realm in which the cluster runs.
     pub realm: Option<String>,
+    /// The realm of its directory. It differs only while 0.1.3 runs the cluster, so it still names this copy after an upgrade.
+    pub directory_realm: Option<String>,
+    pub is_realm_open: bool,
     /// Where one of its nodes listens, on loopback.
     pub port: u16,
 }
@@ -23,14 +27,31 @@ pub(crate) fn join_point(cluster: &Path) -> Result<JoinPoint, CliError> {
 }
 
 fn of_process(process: u32) -> Result<JoinPoint, CliError> {
-    let Some(InvitationFile { preset, start_ms, realm, port, .. }) = find(&Query::ClusterProcess(process)).invitations().pop()
-    else {
+    let Some(invitation) = find(&Query::ClusterProcess(process)).invitations().pop() else {
         return Err(CliError::Usage(format!(
             "--cluster {process}: this process runs no cluster on sockets. Start one with `rumormill cluster ring-8`; its key i shows the number"
         )));
     };
-    let preset = Preset::parse("cluster", &preset).map_err(|error| CliError::Runtime(format!("--cluster {process}: {error}")))?;
-    Ok(JoinPoint { preset, start_ms, realm, port })
+    let preset = Preset::parse("cluster", &invitation.preset)
+        .map_err(|error| CliError::Runtime(format!("--cluster {process}: {error}")))?;
+
+    let mut point = JoinPoint {
+        preset,
+        start_ms: invitation.start_ms,
+        realm: invitation.realm.clone(),
+        directory_realm: invitation.realm.clone(),
+        is_realm_open: false,
+        port: invitation.port,
+    };
+
+    if let Some(path) = invitation.directory()
+        && invitation.may_be_in(&path)
+        && let Ok(Some(description)) = Description::read(&path)
+    {
+        point.directory_realm = description.realm(&path);
+        point.is_realm_open = description.is_realm_open();
+    }
+    Ok(point)
 }
 
 /// The cluster need not run at the moment, because it returns to its ports.
@@ -47,18 +68,32 @@ fn in_directory(path: &Path) -> Result<JoinPoint, CliError> {
         None => stored.next().ok_or_else(never_ran)?,
     };
 
-    check_port(path, port)?;
-    Ok(JoinPoint { preset: description.preset(path, &[])?, start_ms: description.start_ms, realm: description.realm(path), port })
+    let directory_realm = description.realm(path);
+    let realm = match running_at(path, port)? {
+        Some(running) => running.realm,
+        // This works whether 0.1.3 or this version resumes it.
+        None if description.predates_realms => None,
+        None => directory_realm.clone(),
+    };
+
+    Ok(JoinPoint {
+        preset: description.preset(path, &[])?,
+        start_ms: description.start_ms,
+        realm,
+        directory_realm,
+        is_realm_open: description.is_realm_open(),
+        port,
+    })
 }
 
-/// Refuses a port that another cluster has, whose nodes would only turn this one away.
-fn check_port(directory: &Path, port: u16) -> Result<(), CliError> {
+/// The invitation of the directory's cluster, if it runs. Refuses a port of another cluster, whose nodes would turn this one away.
+fn running_at(directory: &Path, port: u16) -> Result<Option<InvitationFile>, CliError> {
     let clusters = find(&Query::ClusterPort(port)).invitations();
-    if clusters.iter().any(|cluster| cluster.may_be_in(directory)) {
-        return Ok(());
+    if let Some(own) = clusters.iter().find(|cluster| cluster.may_be_in(directory)) {
+        return Ok(Some(own.clone()));
     }
 
-    let Some(other) = clusters.first() else { return Ok(()) };
+    let Some(other) = clusters.first() else { return Ok(None) };
     Err(CliError::Runtime(format!(
         "--cluster {}: its port {port} belongs to another cluster. First start this one with `{}`, or join the other with `{}`",
         directory.display(),

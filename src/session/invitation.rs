@@ -49,6 +49,9 @@ impl Invitation {
 pub(super) struct Cluster {
     pub spec: Arc<ChainSpec>,
     pub realm: Option<String>,
+    pub realm_required_of: Option<Arc<[NodeId]>>,
+    /// Tells the copies of a cluster apart, whichever version runs them.
+    pub directory_realm: Option<String>,
     /// Where one of its nodes listens.
     pub address: SocketAddr,
     pub transport: Transport,
@@ -58,10 +61,18 @@ pub(super) struct Cluster {
 
 /// Prepares to join the cluster with this process id or data directory.
 pub(super) fn accept(cluster: &Path) -> Result<Cluster, CliError> {
-    let JoinPoint { preset, start_ms, realm, port } = lookup::join_point(cluster)?;
-    let NodeFactory { spec, ids, .. } = NodeFactory::new(&preset, Some(start_ms));
-    let names = (0..).zip(ids.iter()).map(|(index, id)| (*id, preset.node_name(index))).collect();
-    Ok(Cluster { spec, realm, address: SocketAddr::from((Ipv4Addr::LOCALHOST, port)), transport: preset.transport.into(), names })
+    let JoinPoint { preset, start_ms, realm, directory_realm, is_realm_open, port } = lookup::join_point(cluster)?;
+    let factory = NodeFactory::new(&preset, Some(start_ms));
+    let names = (0..).zip(factory.ids.iter()).map(|(index, id)| (*id, preset.node_name(index))).collect();
+    Ok(Cluster {
+        spec: Arc::clone(&factory.spec),
+        realm,
+        realm_required_of: is_realm_open.then(|| factory.possible_ids()),
+        directory_realm,
+        address: SocketAddr::from((Ipv4Addr::LOCALHOST, port)),
+        transport: preset.transport.into(),
+        names,
+    })
 }
 
 /// Warns in `events` when the node dials a local cluster that it hasn't joined, and names the command that joins it.

@@ -3,19 +3,20 @@
 use crate::common::background::{output_of, result_when, run_in, start_in};
 use crate::common::lab::{self, copy, json_of, up};
 use serde_json::Value;
-use std::fs;
 use std::path::Path;
 
 /// Has a node dial one of another cluster, and checks that it is turned away.
-fn assert_apart(home: &Path, node: &str, other: &str) {
+pub(crate) fn assert_apart(home: &Path, node: &str, other: &str) {
     let address = json_of(home, &format!("status {other} --json"))["address"].clone();
     // The call may or may not report the refusal.
     run_in(home, &format!("rpc net_connect address={} --node {node}", address.as_str().unwrap()));
 
     let is_refused = |peer: &Value| peer["address"] == address && peer["has_other_chain"] == true;
-    result_when(home, &format!("node_overview --node {node}"), |overview| {
+    let overview = result_when(home, &format!("node_overview --node {node}"), |overview| {
         overview["missing_peers"].as_array().unwrap().iter().any(is_refused)
     });
+    let refused = overview["missing_peers"].as_array().unwrap().iter().find(|peer| is_refused(peer)).unwrap();
+    assert!(refused["reason"].as_str().unwrap().contains("copy of the cluster"), "{refused}");
 }
 
 fn height(home: &Path, node: &str) -> u64 {
@@ -45,10 +46,7 @@ fn copies_of_a_directory_of_an_earlier_release_stay_apart() {
     let home = home.path();
     drop(up(home, "lab", "lab.toml"));
 
-    let file = home.join("lab/cluster.json");
-    let mut description: Value = serde_json::from_slice(&fs::read(&file).unwrap()).unwrap();
-    description.as_object_mut().unwrap().remove("origin");
-    fs::write(file, description.to_string()).unwrap();
+    lab::forget_origin(&home.join("lab"));
     copy(&home.join("lab"), &home.join("copy"));
 
     let _clusters = [up(home, "lab", ""), up(home, "copy", "")];

@@ -38,6 +38,10 @@ fn key_and_chain_stay_with_their_cluster() {
     output_of(home, "rpc mining_mine --node copy");
     let in_copy = visit(home, "--cluster copy --data-dir own", 1);
     assert!(in_copy["id"] != first["id"] && has_problem(&in_copy, "another copy of this cluster"), "{in_copy}");
+
+    assert!(has_problem(&in_copy, "`rumormill store reset own`"), "{in_copy}");
+    output_of(home, "store reset own");
+    assert_eq!(visit(home, "--cluster copy --data-dir own", 1)["id"], first["id"]);
 }
 
 #[test]
@@ -82,9 +86,6 @@ fn running_cluster_is_joined_before_it_has_saved_its_ports() {
     let _lab = up(home, "lab", "lab.toml");
     output_of(home, "rpc lab_fault 'fault=mine=1 node=n0' --node lab");
 
-    let file = home.join("lab/cluster.json");
-    let mut description: Value = serde_json::from_slice(&fs::read(&file).unwrap()).unwrap();
-    description["network"] = Value::Null;
-    fs::write(file, description.to_string()).unwrap();
+    lab::edit_description(&home.join("lab"), |file| file["network"] = Value::Null);
     visit(home, "--cluster lab", 1);
 }

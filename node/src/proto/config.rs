@@ -80,6 +80,8 @@ pub struct Config {
     pub dials_only_given: bool,
     /// Keeps networks apart that have the same chain and keys, as a cluster and its copy do. Nodes connect only if theirs are equal.
     pub realm: Option<String>,
+    /// If set, only these nodes need a realm, and any other may dial in without one. Versions before 0.1.4 never have one.
+    pub realm_required_of: Option<Arc<[NodeId]>>,
     /// How much the node accepts from peers, and how much of it it remembers.
     pub limits: Limits,
 }
@@ -509,6 +511,7 @@ impl Default for Config {
             neighbors: None,
             dials_only_given: false,
             realm: None,
+            realm_required_of: None,
             ignored: BTreeSet::new(),
             max_per_ip: None,
             address_scope: AddressScope::Any,

@@ -38,6 +38,7 @@ mod peer_data;
 mod peers;
 mod protocols;
 mod readings;
+mod realm;
 mod reason;
 mod relay;
 mod report;

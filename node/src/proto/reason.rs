@@ -66,7 +66,7 @@ pub enum DisconnectReason {
     #[error("expected node {}, but another node answers at this address", .0.short())]
     NotPinned(NodeId),
     /// The peer is on another chain.
-    #[error("it uses a different --network or --chain ({theirs}, not {ours})")]
+    #[error("it uses a different --network or --chain, or another copy of a cluster ({theirs}, not {ours})")]
     WrongChain {
         /// The peer's chain.
         theirs: ChainTag,

@@ -3,7 +3,7 @@
 use super::adversary::double_spend::{self, Series};
 use super::adversary::{self, ColluderIds};
 use crate::limits::DETAILED_NODES;
-use crate::limits::{AGREEMENT_GRACE, ALLOCATION, MAX_PAYMENT, SETTLING_BLOCKS};
+use crate::limits::{AGREEMENT_GRACE, ALLOCATION, MAX_NODES, MAX_PAYMENT, SETTLING_BLOCKS};
 use crate::preset::link_rules::LinkRules;
 use crate::preset::{AttackKind, NetworkProfile, Preset, Seal};
 use crate::topology::components;
@@ -177,6 +177,7 @@ pub struct NodeFactory {
     keys: Vec<KeyPair>,
     /// The ids of all nodes, by index.
     pub ids: Arc<[NodeId]>,
+    possible_ids: OnceLock<Arc<[NodeId]>>,
     /// The accounts of the selfish miners whose blocks an honest miner prefers, sorted.
     preferred_miners: SmallMap<u32, Arc<[AccountId]>>,
     /// The parameters of custom protocols, which can be large, so the nodes share them.
@@ -236,6 +237,7 @@ impl NodeFactory {
             plot_divisor,
             keys,
             ids,
+            possible_ids: OnceLock::new(),
             preferred_miners,
             params: Arc::new(preset.params.clone()),
             group_params: group_params(&preset),
@@ -252,6 +254,12 @@ impl NodeFactory {
     #[doc(hidden)]
     pub fn adjust(&mut self, adjustment: impl Fn(u32, &mut NodePlan) + Send + Sync + 'static) {
         self.adjustment = Some(Arc::new(adjustment));
+    }
+
+    /// The ids that the cluster's own nodes can have on sockets, including any that are added later.
+    pub fn possible_ids(&self) -> Arc<[NodeId]> {
+        let derive = || (0..MAX_NODES).map(|node| node_keys(self.preset.seed, node).node_id()).collect();
+        Arc::clone(self.possible_ids.get_or_init(derive))
     }
 
     /// Writes the preloaded chain to a node's new store, if the node starts with it.

@@ -27,6 +27,9 @@ pub(super) fn create(settings: &ClusterSettings<'_>, preset: &Preset, site: &Sit
     raise_file_limit(preset, settings.processes);
     let mut backend = if settings.processes { in_processes(preset, site)? } else { in_this_process(settings, preset, site) };
     backend.set_realm(site.realm());
+    if site.is_realm_open() {
+        backend.open_realm();
+    }
     match (site.first_port, earlier) {
         (Some(port), _) => backend.set_first_port(port),
         (None, Some(earlier)) => backend.prefer_ports(earlier.ports()),

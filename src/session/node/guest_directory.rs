@@ -6,36 +6,45 @@ use crate::session::cluster_directory::check_room_for_node;
 use rumormill_node::store::directory::replace_file;
 use rumormill_node::store::text_file::read_text;
 use rumormill_node::store::{DataDirectory, DiskStore, StoreError};
+use rumormill_scenario::values::shell;
 use std::path::Path;
 
 /// Has the fingerprint of the directory, and the realm in which its node last ran. The store can't tell a cluster from its copy.
 const REALM_FILE: &str = "cluster-realm";
 const MAX_FILE: u64 = 1_024;
+const CHOOSE_ANOTHER: &str = "Choose another directory";
 
 pub(super) enum Claim {
     Granted(DataDirectory),
-    /// Why the node has to run in memory.
+    /// Why the node has to run in memory, and what to do about it.
     Refused(String),
 }
 
 pub(super) fn claim(path: &Path, network: &Network) -> Result<Claim, StoreError> {
-    let refused = |reason: &str| Ok(Claim::Refused(format!("--data-dir {}: {reason}", path.display())));
+    let refused = |reason: &str, remedy: &str| {
+        let path = path.display();
+        Ok(Claim::Refused(format!("--data-dir {path}: {reason}, so this node runs in memory, with a new key. {remedy}")))
+    };
     if check_room_for_node(path).is_err() {
-        return refused("it belongs to a cluster");
+        return refused("it belongs to a cluster", CHOOSE_ANOTHER);
     }
     let directory = match DataDirectory::open(path) {
-        Err(StoreError::Locked { .. }) => return refused("it is in use by another process"),
+        Err(StoreError::Locked { .. }) => return refused("it is in use by another process", CHOOSE_ANOTHER),
         result => result?,
     };
 
     let fingerprint = Fingerprint::of(path).map(|own| own.as_str().to_owned()).unwrap_or_default();
-    let realm = network.realm.as_deref().unwrap_or_default();
+    let realm = network.directory_realm.as_deref().unwrap_or_default();
+    // 0.1.4 noted this one.
+    let running_realm = network.realm.as_deref().unwrap_or_default();
     if DiskStore::exists(path) {
         if let Err(StoreError::OtherChain { .. }) = DiskStore::open(path, &network.spec) {
-            return refused("it holds another chain");
+            return refused("it holds another chain", CHOOSE_ANOTHER);
         }
-        if last_realm(path, &fingerprint).is_some_and(|last| last != realm) {
-            return refused("it holds the chain of another copy of this cluster");
+        if last_realm(path, &fingerprint).is_some_and(|last| last != realm && last != running_realm) {
+            let reset = format!("rumormill store reset {}", shell::quote(&path.to_string_lossy()));
+            let remedy = format!("To keep the old key and follow this copy, run `{reset}` and restart the node");
+            return refused("it holds the chain of another copy of this cluster", &remedy);
         }
     }
 

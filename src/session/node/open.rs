@@ -80,7 +80,7 @@ fn open_home(plan: &StartPlan<'_>, failures: &mut PartFailures) -> Result<Home, 
     match guest_directory::claim(path, &plan.network)? {
         Claim::Granted(directory) => Home::in_directory(directory),
         Claim::Refused(reason) => {
-            failures.add(diagnosis::CONFIGURATION, format!("{reason}, so this node runs in memory, with a new key"));
+            failures.add(diagnosis::CONFIGURATION, reason);
             Home::open(&Location::Memory)
         }
     }

@@ -53,6 +53,9 @@ pub(super) struct StartPlan<'a> {
 pub(super) struct Network {
     pub spec: Arc<ChainSpec>,
     pub realm: Option<String>,
+    pub realm_required_of: Option<Arc<[NodeId]>>,
+    /// Tells the copies of a cluster apart, whichever version runs them.
+    pub directory_realm: Option<String>,
     pub transport: Transport,
     /// The values of `--chain` and `--network` that name it. A cluster's chain has no name.
     pub chain_name: Option<String>,
@@ -154,6 +157,8 @@ impl Network {
         Self {
             spec: chain_spec(settings.chain, settings.network.as_ref()).into(),
             realm: None,
+            realm_required_of: None,
+            directory_realm: None,
             transport: settings.transport,
             chain_name: settings.chain.to_possible_value().map(|chain| chain.get_name().to_owned()),
             name: settings.network.as_ref().map(ToString::to_string),
@@ -167,6 +172,8 @@ impl Network {
         Self {
             spec: cluster.spec,
             realm: cluster.realm,
+            realm_required_of: cluster.realm_required_of,
+            directory_realm: cluster.directory_realm,
             transport: cluster.transport,
             chain_name: None,
             name: None,
@@ -213,6 +220,7 @@ fn protocol_config(configuration: &Configuration, network: &Network) -> Config {
     let mut config = configuration.protocol();
     config.bootstrap.extend(network.entry);
     config.realm.clone_from(&network.realm);
+    config.realm_required_of.clone_from(&network.realm_required_of);
     if let Some(name) = &configuration.settings.name {
         config.agent = agent_with_name(&config.agent, &name.0);
     }
@@ -285,6 +293,8 @@ mod tests {
         let cluster = invitation::Cluster {
             spec: Arc::clone(&spec),
             realm: None,
+            realm_required_of: None,
+            directory_realm: None,
             address: address(9000),
             transport: Transport::Plain,
             names: vec![member.clone()],

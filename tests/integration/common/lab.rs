@@ -56,6 +56,19 @@ pub(crate) fn copy(from: &Path, to: &Path) {
     }
 }
 
+/// Changes the `cluster.json` of a directory.
+pub(crate) fn edit_description(directory: &Path, edit: impl FnOnce(&mut Value)) {
+    let file = directory.join("cluster.json");
+    let mut description: Value = serde_json::from_slice(&fs::read(&file).unwrap()).unwrap();
+    edit(&mut description);
+    fs::write(file, description.to_string()).unwrap();
+}
+
+/// Makes a directory look like one of 0.1.3.
+pub(crate) fn forget_origin(directory: &Path) {
+    edit_description(directory, |file| _ = file.as_object_mut().unwrap().remove("origin"));
+}
+
 /// For a process that has no server to ask.
 pub(crate) fn wait_for_file(path: &Path) {
     let deadline = Instant::now() + TIMEOUT;

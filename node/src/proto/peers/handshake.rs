@@ -6,7 +6,7 @@ use super::peer::EndedBy;
 use super::{Peer, Peers};
 use crate::proto::context::Context;
 use crate::proto::limits::{CLOCK_WARNING, SIGN_OF_LIFE};
-use crate::proto::{ChainTag, CloseReason, ConnectionId, Direction, DisconnectReason, Misbehavior};
+use crate::proto::{ChainTag, CloseReason, ConnectionId, Direction, DisconnectReason, Misbehavior, realm};
 use crate::util::sanitize;
 use crate::wire::limits::{VERSION_HIGHEST, VERSION_LOWEST};
 use crate::wire::{ErrorCode, GoodbyeReason, Hello, Message, WireError};
@@ -90,14 +90,14 @@ impl Peers {
         let peer = self.get(&connection)?;
         let (lowest, highest) = (hello.version_lowest, hello.version_highest);
         let common = highest.min(VERSION_HIGHEST);
+        let is_visitor = peer.direction == Direction::Inbound && realm::is_visitor(cx, hello);
         let refusal = if hello.node != peer.id {
             let text = "the node id is not the authenticated one";
             Some((ErrorCode::WrongIdentity, text.to_owned(), DisconnectReason::WrongIdentity))
-        } else if hello.chain != cx.chain || hello.genesis != cx.genesis {
+        } else if hello.chain != cx.chain || (hello.genesis != cx.genesis && !is_visitor) {
             let ours = ChainTag { chain: cx.chain, genesis: cx.genesis };
             let theirs = ChainTag { chain: hello.chain, genesis: hello.genesis };
-            // The peer's user reads this after "refused by the peer".
-            let text = "it uses a different --network or --chain".to_owned();
+            let text = realm::refusal(cx, hello).to_owned();
             Some((ErrorCode::WrongChain, text, DisconnectReason::WrongChain { theirs, ours }))
         } else if common < lowest.max(VERSION_LOWEST) {
             let text = format!("we speak versions {VERSION_LOWEST} to {VERSION_HIGHEST}, you {lowest} to {highest}");
@@ -141,6 +141,7 @@ impl Peers {
 
     /// The peer refuses this node.
     pub(crate) fn on_error(&mut self, cx: &mut Context, connection: ConnectionId, code: ErrorCode, text: &str) {
+        let text = if code == ErrorCode::WrongChain && cx.config.realm.is_some() { realm::PEER_IS_OUTSIDE } else { text };
         let reason = DisconnectReason::Refused { code, text: sanitize(text) };
         self.close(cx, connection, CloseReason::Abrupt(reason));
     }

@@ -10,7 +10,7 @@ use crate::proto::limits::ANNOUNCE_TO_NEW;
 use crate::proto::peers::{Peer, Peers, Phase, Purpose};
 use crate::proto::report::report_balances;
 use crate::proto::timers::Timer;
-use crate::proto::{CloseReason, ConnectionId, DialError, Direction, DisconnectReason, Event, Misbehavior, canonical};
+use crate::proto::{CloseReason, ConnectionId, DialError, Direction, DisconnectReason, Event, Misbehavior, canonical, realm};
 use crate::util::sanitize;
 use crate::wire::limits::{VERSION_HIGHEST, VERSION_LOWEST};
 use crate::wire::{Capabilities, Hello, Message, mapped};
@@ -136,6 +136,16 @@ impl State {
         }
     }
 
+    /// This node's Hello for a dialer that it has accepted.
+    fn answer_to(&mut self, connection: ConnectionId, theirs: &Hello) -> Hello {
+        let mut hello = self.hello(connection, Purpose::Peer);
+        if realm::is_visitor(&self.cx, theirs) {
+            hello.genesis = theirs.genesis;
+            hello.capabilities = realm::with_visitor(hello.capabilities);
+        }
+        hello
+    }
+
     /// Before the handshake completes, only its own messages are allowed, each from its own side.
     pub(super) fn on_handshake_message(&mut self, connection: ConnectionId, message: &Message) {
         let Self { cx, peers, discovery, .. } = self;
@@ -160,7 +170,8 @@ impl State {
                     return;
                 }
                 self.release_closed();
-                let (hello_back, seen) = (self.hello(connection, Purpose::Peer), mapped(address.ip()));
+                let hello_back = self.answer_to(connection, hello);
+                let seen = mapped(address.ip());
                 let Self { cx, peers, .. } = self;
                 peers.send(cx, connection, Message::HandshakeAck { hello: hello_back, version, seen });
                 if is_query {
@@ -195,7 +206,9 @@ impl State {
         let Self { cx, peers, discovery, .. } = self;
         let Some(peer) = peers.get_mut(&connection) else { return };
         peer.set_ready(cx.now);
-        peer.capabilities = hello.capabilities;
+        let is_visitor = realm::is_visitor(cx, hello);
+        let capabilities = if is_visitor { realm::with_visitor(hello.capabilities) } else { hello.capabilities };
+        peer.capabilities = capabilities;
         peer.ping.note_clock(cx, hello.time);
         if !cx.config.ignored.contains(&peer.id) {
             self.sync.on_hello(cx, &mut peer.sync, hello);
@@ -206,7 +219,10 @@ impl State {
             peer.listens = Some(listens);
         }
         let (id, direction, address) = (peer.id, peer.direction, peer.listens.unwrap_or(peer.address));
-        discovery.on_new_peer(cx, peers, connection);
+        // A visitor would refuse whoever learned its address and dialed it.
+        if !is_visitor {
+            discovery.on_new_peer(cx, peers, connection);
+        }
         self.traversal.on_new_peer(cx, peers, discovery, connection);
         peers.update_admission(cx);
         peers.note_found(cx, id);
@@ -218,10 +234,10 @@ impl State {
         report_balances(cx, &self.sync.ledger, peers);
         peers.start_pings(cx, connection);
         discovery.request_addresses(cx, peers, connection);
-        if hello.capabilities.has(Capabilities::DHT) {
+        if capabilities.has(Capabilities::DHT) {
             discovery.join(cx);
         }
-        if hello.capabilities.has(Capabilities::RELAY) {
+        if capabilities.has(Capabilities::RELAY) {
             self.relay.announce_to(cx, peers, connection, &self.mempool.best_ids(ANNOUNCE_TO_NEW));
         }
         let tip = self.sync.ledger.tip();
@@ -232,7 +248,7 @@ impl State {
             peers.send(cx, connection, Message::Headers { answer: false, headers: vec![header] });
         }
         self.sync.schedule(cx, peers);
-        if hello.capabilities.has(Capabilities::PROTOCOLS) {
+        if capabilities.has(Capabilities::PROTOCOLS) {
             self.protocols.on_new_peer(cx, peers, &self.sync.ledger, connection, id);
         }
         self.note_others();

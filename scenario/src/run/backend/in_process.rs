@@ -91,8 +91,9 @@ impl LocalNode {
         let NodePlan { config, keys, behavior, slow_writes, seed } = factory.node(start.node, start.bootstrap.clone());
         let Storage { store, addresses, disk, deletion } = storage;
         disk.set_full(start.disk_full);
+        let realm_required_of = start.is_realm_open.then(|| factory.possible_ids());
         let mut builder = Node::builder(factory.spec.clone())
-            .config(Config { realm: start.realm.clone(), ..config })
+            .config(Config { realm: start.realm.clone(), realm_required_of, ..config })
             .keys(keys)
             .transport(factory.preset.transport.into())
             .listen(start.address.unwrap_or(SocketAddr::from((Ipv4Addr::LOCALHOST, 0))))

@@ -43,6 +43,9 @@ pub struct NodeStart {
     /// See [`SocketBackend::set_realm`].
     #[serde(default)]
     pub realm: Option<String>,
+    /// See [`SocketBackend::open_realm`].
+    #[serde(default)]
+    pub is_realm_open: bool,
 }
 
 /// Starts a node. Returns it and the address on which it listens, or the reason why it cannot start.
@@ -100,6 +103,7 @@ pub struct SocketBackend {
     launcher: Launcher,
     ports: Ports,
     realm: Option<String>,
+    is_realm_open: bool,
     factory: NodeFactory,
     /// Of nodes that keep their data in memory.
     storage: Option<AllStorage>,
@@ -166,12 +170,18 @@ impl SocketBackend {
         self.realm = realm;
     }
 
+    /// Lets in nodes without a realm, unless they have one of the cluster's own keys.
+    pub fn open_realm(&mut self) {
+        self.is_realm_open = true;
+    }
+
     fn new(preset: &Preset, start_ms: u64, storage: Option<AllStorage>, launcher: Launcher) -> Self {
         let mut backend = Self {
             nodes: Vec::new(),
             launcher,
             ports: Ports::Preferred(Vec::new()),
             realm: None,
+            is_realm_open: false,
             factory: NodeFactory::new(preset, Some(start_ms)),
             storage,
             stores: Vec::new(),
@@ -202,6 +212,7 @@ impl SocketBackend {
         }
         slot.start.run += 1;
         slot.start.realm.clone_from(&self.realm);
+        slot.start.is_realm_open = self.is_realm_open;
         slot.shutting_down = false;
 
         let launch = |address| (self.launcher)(&self.factory, &NodeStart { address, ..slot.start.clone() }, self.events.clone());

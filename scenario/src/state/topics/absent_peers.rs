@@ -114,7 +114,11 @@ impl AbsentPeers {
 
     fn note_failed_handshake(&mut self, at: RunTime, address: SocketAddr, reason: &DisconnectReason) {
         let has_other_chain = is_other_chain(reason);
-        let text = if has_other_chain { "it uses a different --network or --chain".to_owned() } else { reason.to_string() };
+        let text = match reason {
+            DisconnectReason::Refused { text, .. } if has_other_chain => text.clone(),
+            DisconnectReason::WrongChain { .. } => "it uses a different --network or --chain".to_owned(),
+            _ => reason.to_string(),
+        };
         self.note_attempt(
             AbsentPeer { has_other_chain, ..AbsentPeer::new(at, address, Absence::Refused(text)) },
             has_other_chain,

@@ -1,0 +1,54 @@
+//! Realms, which keep networks with the same chain and keys apart.
+//!
+//! The nodes of a realm name their genesis block by another id, so everybody else takes it for another chain. A realm can be open to
+//! *visitors*, which name the real id because they know no realms. A visitor is answered with that id too. Its address isn't kept,
+//! because it would refuse a dial, and it exchanges no node records, whose signatures cover the id.
+
+use super::context::Context;
+use crate::chain::BlockId;
+use crate::wire::{Capabilities, Hello};
+use sha2::{Digest, Sha256};
+
+/// Everything that involves a node record, or a dial to the visitor.
+const NOT_FOR_VISITORS: u64 = Capabilities::DHT.0
+    | Capabilities::ADDRESS_CHECKS.0
+    | Capabilities::UNCHECKED_PORT.0
+    | Capabilities::PUNCHING.0
+    | Capabilities::LOCAL_ADDRESSES.0;
+
+/// Why a node of a realm was refused. The peer can't tell, because it doesn't recognize the realm's id.
+pub(super) const PEER_IS_OUTSIDE: &str = "it isn't in this copy of the cluster, or is older than 0.1.4";
+
+/// The id by which the nodes of a realm name their genesis block.
+pub(super) fn genesis_in(realm: Option<&str>, genesis: BlockId) -> BlockId {
+    let Some(realm) = realm else { return genesis };
+    let digest = Sha256::new().chain_update(b"rumormill/realm/1").chain_update(genesis.0).chain_update(realm);
+    BlockId(digest.finalize().into())
+}
+
+/// Whether this node is in a realm, and the sender is on the same chain without one.
+fn lacks_realm(cx: &Context, hello: &Hello) -> bool {
+    let realm = cx.config.realm.as_deref();
+    realm.is_some() && genesis_in(realm, hello.genesis) == cx.genesis
+}
+
+pub(super) fn is_visitor(cx: &Context, hello: &Hello) -> bool {
+    let Some(members) = &cx.config.realm_required_of else { return false };
+    lacks_realm(cx, hello) && !members.contains(&hello.node)
+}
+
+/// What remains of either side's capabilities on a connection with a visitor.
+pub(super) fn with_visitor(capabilities: Capabilities) -> Capabilities {
+    Capabilities(capabilities.0 & !NOT_FOR_VISITORS)
+}
+
+/// Why a Hello for another chain or realm is refused. The sender's user reads this after "refused by the peer".
+pub(super) fn refusal(cx: &Context, hello: &Hello) -> &'static str {
+    if cx.config.realm.is_none() {
+        "it uses a different --network or --chain"
+    } else if lacks_realm(cx, hello) {
+        "it belongs to a copy of the cluster, so join that copy with --cluster, using 0.1.4 or later"
+    } else {
+        "it belongs to another cluster, or to another copy of this one"
+    }
+}
