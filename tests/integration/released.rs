@@ -1,8 +1,10 @@
 //! Files of earlier releases work.
 
 use crate::common::background::{output_of, result_when, start_in, wait_for};
+use crate::common::lab::{edit_description, up};
 use crate::common::released::{files_ending_with, released, releases};
 use crate::common::{TIMEOUT, TestNodes, rumormill, run};
+use crate::copied_cluster::assert_apart;
 use flate2::read::GzDecoder;
 use rumormill::rpc::PaymentInfo;
 use rumormill::rpc::client::Client;
@@ -266,15 +268,22 @@ fn free_ports(count: u16) -> u16 {
     (start..31_700).step_by(10).find(is_free).unwrap()
 }
 
-/// Copies the cluster of `f7991058` without its address books, which are only read.
-fn copy_cluster(to: &Path) {
-    let from = released("f7991058/cluster");
-    for (name, address_count) in [("n0", 2), ("n1", 2), ("n2", 1), ("n3", 2)] {
-        fs::create_dir_all(to.join(name)).unwrap();
-        unpack(&from.join(name).join("chain.redb.gz"), &to.join(name).join("chain.redb"));
-        assert_eq!(read_addresses(&from.join(name).join("addresses.json")).len(), address_count, "{name}");
+/// Copies a directory of a release. Its address books are only read, and the result is the number of their entries.
+fn restore(from: &Path, to: &Path) -> usize {
+    fs::create_dir(to).unwrap();
+    let mut addresses = 0;
+    for entry in fs::read_dir(from).unwrap().map(Result::unwrap) {
+        let source = entry.path();
+        let target = to.join(entry.file_name());
+        match entry.file_name().to_str().unwrap() {
+            "addresses.json" => addresses += read_addresses(&source).len(),
+            "chain.redb.gz" => unpack(&source, &target.with_extension("")),
+            "identity.key" => copy_key(&source, &target),
+            _ if source.is_dir() => addresses += restore(&source, &target),
+            _ => _ = fs::copy(source, target).unwrap(),
+        }
     }
-    fs::copy(from.join("cluster.json"), to.join("cluster.json")).unwrap();
+    addresses
 }
 
 #[test]
@@ -286,7 +295,7 @@ fn cluster_resumes_with_its_nodes_links_chain_and_payments() {
 
     let home = tempfile::tempdir().unwrap();
     let home = home.path();
-    copy_cluster(&home.join("lab"));
+    assert_eq!(restore(&released("f7991058/cluster"), &home.join("lab")), 7);
     copy_key(&released("f7991058/wallet-plain"), &home.join("wallet"));
     let _cluster = start_in(home, &format!("cluster --data-dir lab --port {}", free_ports(4)));
     output_of(home, "status lab --wait");
@@ -319,6 +328,90 @@ fn cluster_resumes_with_its_nodes_links_chain_and_payments() {
     assert_eq!(output_of(home, "balance --wallet wallet --node lab/n3"), "85.99\n");
 }
 
+/// Restores a cluster of `5eca01ca`, and has it choose free ports.
+fn restore_on_free_ports(home: &Path, name: &str) {
+    assert_eq!(restore(&released("5eca01ca").join(name), &home.join(name)), 6);
+    edit_description(&home.join(name), |file| {
+        file["first_port"] = Value::Null;
+        for node in file["network"]["nodes"].as_array_mut().unwrap() {
+            node["port"] = Value::Null;
+        }
+    });
+}
+
+#[test]
+fn cluster_its_copy_and_its_guest_resume_with_their_own_chains() {
+    let home = tempfile::tempdir().unwrap();
+    let home = home.path();
+    copy_key(&released("5eca01ca/wallet-plain"), &home.join("wallet"));
+
+    let mut clusters = Vec::new();
+    for (name, height, tip, balance) in [
+        ("cluster", 7, "0002db0fa3c0985707e9a7e15d6b9600920b0750913f8fecaad776cbfe721647", "87.49\n"),
+        ("copy", 8, "0006315dad6df610c3d3953ce4977c642d433c07f2a280c1abd0074db62e4846", "56.47\n"),
+    ] {
+        restore_on_free_ports(home, name);
+        let checked = output_of(home, &format!("store check {name}"));
+        assert_eq!(checked.matches(&format!("up to height {height}")).count(), 3, "{checked}");
+
+        clusters.push(up(home, name, ""));
+        for (node, id) in [("n0", "514960e3"), ("n1", "e05c58c7"), ("n2", "23a9d68a")] {
+            let status = result_when(home, &format!("node_status --node {name}/{node}"), |status| status["peers"] == 2);
+            assert!(status["id"].as_str().unwrap().starts_with(id), "{status}");
+            assert_eq!(status["tip"], tip, "{name}/{node}");
+        }
+        assert_eq!(output_of(home, &format!("balance --wallet wallet --node {name}")), balance);
+    }
+
+    assert_eq!(restore(&released("5eca01ca/guest"), &home.join("guest")), 1);
+    assert!(output_of(home, "store check guest").contains("up to height 7"));
+    let _guest = start_in(home, "node 0 --cluster cluster --data-dir guest --no-mine");
+    output_of(home, "rpc mining_mine --node cluster/n0");
+    let status = result_when(home, "node_status --node guest", |status| status["height"] == 8);
+    assert!(status["id"].as_str().unwrap().starts_with("4a377655"), "{status}");
+    // The new block contains the pending payment.
+    assert_eq!(output_of(home, "balance --wallet wallet --node guest"), "86.48\n");
+
+    assert_apart(home, "guest", "copy/n1");
+    stop_and_check_journal(home, "guest");
+}
+
+/// Stops a node of `5eca01ca`. It rewrites its whole journal, so a line that it can't read would be missing.
+fn stop_and_check_journal(home: &Path, name: &str) {
+    output_of(home, &format!("stop {name}"));
+    let earlier = fs::read_to_string(released("5eca01ca").join(name).join("journal.jsonl")).unwrap();
+    let journal = fs::read_to_string(home.join(name).join("journal.jsonl")).unwrap();
+    assert!(journal.starts_with(&earlier), "{journal}");
+    assert!(journal.len() > earlier.len(), "this run is not in the journal");
+}
+
+#[test]
+fn pruned_store_continues_and_mines_its_pending_payment() {
+    let home = tempfile::tempdir().unwrap();
+    let home = home.path();
+    assert_eq!(restore(&released("5eca01ca/node"), &home.join("node")), 1);
+    copy_key(&released("5eca01ca/wallet-plain"), &home.join("wallet"));
+
+    let mut store = DiskStore::open(&home.join("node"), &ChainSpec::lab()).unwrap();
+    assert_eq!(store.check(|_, _| {}).unwrap().height, 400);
+    let headers = store.load().unwrap().unwrap().headers;
+    assert_eq!(headers.len(), 400);
+    for header in headers.iter() {
+        assert_eq!(store.block(&header.id()).unwrap().is_some(), header.height >= 129, "block {}", header.height);
+    }
+    drop(store);
+
+    let _node = start_in(home, "node 0 --data-dir node --no-mine --sync-keep-blocks 100");
+    let status = result_when(home, "node_status --node node", |status| status["height"] == 400);
+    assert!(status["id"].as_str().unwrap().starts_with("bcac6d5d"), "{status}");
+    assert_eq!(status["tip"], "0000618272aad156d2810d67859daf70ae19bb3b1dd449e35f5c568f96029c9f");
+    assert_eq!(output_of(home, "balance --wallet wallet --node node"), "100.00\n");
+
+    output_of(home, "rpc mining_mine --node node");
+    assert_eq!(output_of(home, "balance --wallet wallet --node node"), "98.99\n");
+    stop_and_check_journal(home, "node");
+}
+
 #[test]
 fn votes_of_a_validator_are_read() {
     let directory = tempfile::tempdir().unwrap();
@@ -336,6 +429,7 @@ fn wallets_have_the_same_accounts() {
         ("113ffc67/wallet-encrypted", ACCOUNT),
         ("2ce8f7ea/wallet-plain", "c68a7d6c"),
         ("f7991058/wallet-plain", "f68511e3"),
+        ("5eca01ca/wallet-plain", "7cb0bad8"),
     ] {
         let wallet = directory.path().join(account);
         copy_key(&released(name), &wallet);
@@ -423,6 +517,22 @@ fn captured_messages_of_a_recording_are_decoded() {
     }
     assert_eq!(decoded, 58);
     assert_eq!(texts[..2], ["handshake height 0, 182 B", "handshake-ack height 12, 200 B"]);
+}
+
+#[test]
+fn recordings_of_demos_and_of_a_pruned_node_end_as_their_runs_did() {
+    let attack = end_of(&released("5eca01ca/double-spend.jsonl.gz"));
+    let honest = attack.nodes.iter().filter(|node| node.adversary.is_none());
+    assert_eq!(honest.map(|node| node.height).collect::<Vec<_>>(), [10; 7]);
+
+    let handshake = end_of(&released("5eca01ca/handshake.jsonl.gz"));
+    assert_eq!(handshake.nodes.iter().map(|node| node.height).collect::<Vec<_>>(), [13; 3]);
+    assert!(!handshake.conversations.is_empty());
+
+    let watched = &end_of(&released("5eca01ca/watch.jsonl.gz")).nodes[0];
+    assert!(!watched.lacks_history);
+    assert_eq!(watched.height, 400);
+    assert_eq!(watched.peers.len(), 1);
 }
 
 #[test]

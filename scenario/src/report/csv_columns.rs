@@ -32,6 +32,7 @@ const RELEASED: &[&str] = &[
     events_address_book events_address_forgotten events_agreed events_block_built events_block_fetched events_decision_refused \
     events_finalized events_protocol_failed events_protocol_message failure",
     "events_next_block events_peer_messages events_peer_tip nothing_checked drawn",
+    "bans_first_us events_delivery",
 ];
 
 /// Sorts columns by the release that added them, with those of no release last. The columns of one release keep their order.
