@@ -53,6 +53,7 @@ impl Server {
             "node" => json!("alice"),
             "from" | "to" if method == "lab_link" => json!("alice"),
             "nodes" => json!(["alice"]),
+            "peers" => json!(["ab".repeat(32)]),
             "events" => json!(["reorg"]),
             "address" => json!(self.address),
             "change" => json!({ "cut": true }),
@@ -60,7 +61,7 @@ impl Server {
             "protocol" | "kind" => json!("test"),
             "signature" => json!("ab".repeat(64)),
             "fault" if method == "lab_fault" => json!("kill=n0"),
-            _ if kind.contains("integer") => json!(1),
+            _ if kind.contains("integer") || kind.contains("number") => json!(1),
             _ if kind.contains("boolean") => json!(true),
             _ => json!("ab".repeat(32)),
         }
