@@ -146,7 +146,7 @@ fn state_of_a_run_has_layers_without_cycles() {
 }
 
 /// The modules of the state machine. Each uses the internals of those before it only.
-const PROTO: [&str; 30] = [
+const PROTO: [&str; 31] = [
     "limits",
     "block_details",
     "time",
@@ -164,6 +164,7 @@ const PROTO: [&str; 30] = [
     "config",
     "dials",
     "context",
+    "realm",
     "scope",
     "peer_data",
     "peers",

@@ -3,11 +3,12 @@
 use super::counters::Metrics;
 use super::dials::{DialPurpose, Dials};
 use super::timers::{Timer, Timers};
-use super::{Config, ConnectionId, Direction, DropReason, Event, Output, Time, realm};
+use super::{Config, ConnectionId, Direction, DropReason, Event, Output, Time};
 use crate::chain::{BlockId, ChainId, Hash256, Header, KeyPair, NodeId};
 use crate::small_map::SmallMap;
 use rand::rngs::ChaCha8Rng;
 use rand::{RngExt, SeedableRng};
+use sha2::{Digest, Sha256};
 use std::borrow::Cow;
 use std::net::SocketAddr;
 use std::time::Duration;
@@ -19,7 +20,7 @@ pub(super) struct Context {
     pub(super) keys: KeyPair,
     pub(super) id: NodeId,
     pub(super) chain: ChainId,
-    /// As peers are told it: see [`realm`].
+    /// As peers are told it: see [`genesis_in_realm`].
     pub(super) genesis: BlockId,
     /// Shift of the node's clock in milliseconds.
     pub(super) clock_skew: i64,
@@ -43,9 +44,17 @@ pub(super) fn longest_jitter(interval: Duration) -> Duration {
     interval / 10
 }
 
+/// The id by which the nodes of a realm name their genesis block. All other nodes take it for another chain, even those of releases
+/// that know no realms.
+pub(super) fn genesis_in_realm(genesis: BlockId, realm: Option<&str>) -> BlockId {
+    let Some(realm) = realm else { return genesis };
+    let digest = Sha256::new().chain_update(b"rumormill/realm/1").chain_update(genesis.0).chain_update(realm);
+    BlockId(digest.finalize().into())
+}
+
 impl Context {
     pub(super) fn new(config: Config, keys: KeyPair, chain: ChainId, genesis: BlockId, seed: u64, now: Time) -> Self {
-        let genesis = realm::genesis_in(config.realm.as_deref(), genesis);
+        let genesis = genesis_in_realm(genesis, config.realm.as_deref());
         Self {
             now,
             config,

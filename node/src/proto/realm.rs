@@ -4,10 +4,8 @@
 //! *visitors*, which name the real id because they know no realms. A visitor is answered with that id too. Its address isn't kept,
 //! because it would refuse a dial, and it exchanges no node records, whose signatures cover the id.
 
-use super::context::Context;
-use crate::chain::BlockId;
+use super::context::{Context, genesis_in_realm};
 use crate::wire::{Capabilities, Hello};
-use sha2::{Digest, Sha256};
 
 /// Everything that involves a node record, or a dial to the visitor.
 const NOT_FOR_VISITORS: u64 = Capabilities::DHT.0
@@ -19,17 +17,10 @@ const NOT_FOR_VISITORS: u64 = Capabilities::DHT.0
 /// Why a node of a realm was refused. The peer can't tell, because it doesn't recognize the realm's id.
 pub(super) const PEER_IS_OUTSIDE: &str = "it isn't in this copy of the cluster, or is older than 0.1.4";
 
-/// The id by which the nodes of a realm name their genesis block.
-pub(super) fn genesis_in(realm: Option<&str>, genesis: BlockId) -> BlockId {
-    let Some(realm) = realm else { return genesis };
-    let digest = Sha256::new().chain_update(b"rumormill/realm/1").chain_update(genesis.0).chain_update(realm);
-    BlockId(digest.finalize().into())
-}
-
 /// Whether this node is in a realm, and the sender is on the same chain without one.
 fn lacks_realm(cx: &Context, hello: &Hello) -> bool {
     let realm = cx.config.realm.as_deref();
-    realm.is_some() && genesis_in(realm, hello.genesis) == cx.genesis
+    realm.is_some() && genesis_in_realm(hello.genesis, realm) == cx.genesis
 }
 
 pub(super) fn is_visitor(cx: &Context, hello: &Hello) -> bool {
