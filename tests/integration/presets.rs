@@ -125,3 +125,23 @@ fn every_built_in_preset_is_tested() {
     }
     assert_eq!(TESTED.len(), BUILT_IN.len());
 }
+
+/// Notices a change that alters what the nodes do, or when. If yours is meant to, pin the new hashes in the same commit.
+#[test]
+#[cfg_attr(
+    not(all(target_os = "linux", target_arch = "x86_64", target_env = "gnu")),
+    ignore = "other math libraries give other runs"
+)]
+fn presets_keep_their_trace_hashes() {
+    let pinned = [
+        ("hello", "f046b9f20e62ab507217fadc3deb84b5893d4c229ab84c929a747d80c4ab7814"),
+        ("partition-heal", "e026485b855c6fd2586999a63157eb18a35c986f592ce9d72d76cadc9e26827a"),
+        ("double-spend", "a20fbc41db4524fbed48b7772bde361d9b39d08176a703e63fa91fdb457f121f"),
+        ("churn", "432b59e6ddacbed0607ffdd9aab94ea48d68e4dc74065218535c212db35cf002"),
+        ("chaos", "c84111723641a7e2b9f536c11edef3b11f0aaa24fcc05462effaabf3efc647d1"),
+    ];
+    for (name, hash) in pinned {
+        let (outcome, ..) = run(&Preset::find(name).unwrap(), None);
+        assert_eq!(outcome.trace_hash.unwrap().to_string(), hash, "{name}");
+    }
+}
