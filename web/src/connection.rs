@@ -4,9 +4,9 @@ use bytes::{Buf, BytesMut};
 use rumormill_node::chain::{KeyPair, NodeId};
 use rumormill_node::net::limits::MAX_RECORD_PLAIN;
 use rumormill_node::net::secure::{Channel, Credentials, SecureError, Secured, Transport, secure_until};
-use rumormill_node::proto::{Direction, Priority};
+use rumormill_node::proto::Direction;
 use rumormill_node::util::lock;
-use rumormill_node::wire::{Frame, FrameReader, Message, decode, encode};
+use rumormill_node::wire::{Decoded, Decoder, Message, MessageKind, encode};
 use std::future::pending;
 use std::io;
 use std::pin::Pin;
@@ -56,9 +56,7 @@ pub(crate) struct Connection {
     state: Phase,
     /// The content of the last record.
     plain: BytesMut,
-    frames: FrameReader,
-    /// Long frames that arrive in chunks, by priority.
-    chunked: [Option<FrameReader>; Priority::ALL.len()],
+    decoder: Decoder,
 }
 
 impl Connection {
@@ -70,7 +68,7 @@ impl Connection {
         // The page ends a connection that takes too long.
         let handshake = async move { secure_until(&mut stream, &credentials, Direction::Outbound, pending()).await };
         let state = Phase::Handshake(Box::pin(handshake));
-        let mut connection = Self { pipe, state, plain: BytesMut::new(), frames: reader(), chunked: Default::default() };
+        let mut connection = Self { pipe, state, plain: BytesMut::new(), decoder: decoder() };
         connection.continue_handshake()?;
         Ok(connection)
     }
@@ -106,21 +104,9 @@ impl Connection {
 
     fn read_frames(&mut self, messages: &mut Vec<Message>) -> Result<(), String> {
         let mut rest = &self.plain[..];
-        while let Some(mut frame) = self.frames.next(&mut rest).map_err(|error| error.to_string())? {
-            let mut complete = None;
-            if let Frame::Chunk { priority, mut data } = frame {
-                let reader = self.chunked[priority].get_or_insert_with(reader);
-                match reader.next(&mut data).map_err(|error| error.to_string())? {
-                    None => continue,
-                    Some(whole) => frame = whole,
-                }
-                complete = Some(priority);
-            }
-            if let Frame::Known { code, payload, .. } = frame {
-                messages.extend(decode(code, payload).map_err(|error| error.to_string())?);
-            }
-            if let Some(priority) = complete {
-                self.chunked[priority] = None;
+        while !rest.is_empty() {
+            if let Decoded::Message(message) = self.decoder.decode(&mut rest).map_err(|error| error.to_string())? {
+                messages.push(message);
             }
         }
         Ok(())
@@ -142,9 +128,9 @@ impl Connection {
     }
 }
 
-fn reader() -> FrameReader {
-    let mut reader = FrameReader::default();
-    reader.set_established();
-    reader.set_block_requested(true);
-    reader
+fn decoder() -> Decoder {
+    let mut decoder = Decoder::new(MessageKind::Block.max_payload());
+    decoder.set_established();
+    decoder.set_block_requested(true);
+    decoder
 }

@@ -1,10 +1,11 @@
 //! Shares a node's capture between its task, the tasks of its connections, and those who read it.
 
 use super::clock::Clock;
-use crate::capture::{Capture, Entry, Frame, Query, Scope};
+use crate::capture::{Capture, Entry, Frame, Query, Scope, Way};
 use crate::chain::NodeId;
 use crate::proto::{ConnectionId, Event, Input, Time};
 use crate::util::lock;
+use crate::wire::RawFrame;
 use std::collections::VecDeque;
 use std::sync::{Arc, Mutex};
 
@@ -60,8 +61,13 @@ impl Tap {
 
     /// A frame has arrived. It enters the capture only when the node handles it, so that its consequences follow it directly, and so
     /// that a flood cannot push out the frame that got the peer banned.
-    pub(super) fn on_arrived(&self, frame: Frame) {
-        lock(&self.arrived).push_back(frame);
+    pub(super) fn on_arrived(&self, raw: RawFrame<'_>, is_chunked: bool) {
+        let frame = match raw {
+            RawFrame::Whole { code, payload } => Frame::from_wire(Way::Received, code, payload),
+            RawFrame::Skipped { code, bytes } => Frame::skipped(code, bytes),
+            RawFrame::Refused(pieces) => Frame::from_start(Way::Received, pieces),
+        };
+        lock(&self.arrived).push_back(Frame { is_chunked, ..frame });
     }
 
     /// The node is about to handle the oldest frame that has arrived.

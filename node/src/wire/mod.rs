@@ -1,6 +1,7 @@
 //! The wire protocol: messages, their encoding and size caps, and frames.
 //!
 //! A frame is a length, a message code and a payload. Payloads are encoded by bincode, and large ones may be compressed with LZ4.
+//! [`encode`] turns a message into a frame, and a [`Decoder`] turns a stream of them back into messages.
 //!
 //! `docs/internals/protocol.md` describes it for other implementations. To add a message, add an entry to the table in `message.rs` and a
 //! handler in [`proto`](crate::proto).
@@ -8,6 +9,7 @@
 mod address;
 mod capabilities;
 mod codec;
+mod decoder;
 mod dissection;
 mod frame;
 pub mod limits;
@@ -19,6 +21,9 @@ pub use capabilities::Capabilities;
 pub use codec::{DecodeError, WireError, append, block_payload, decode, encode, encoded_len};
 #[cfg(feature = "tcp")]
 pub(crate) use codec::{Encoding, decode_value};
+#[cfg(feature = "tcp")]
+pub(crate) use decoder::RawFrame;
+pub use decoder::{Decoded, Decoder};
 pub use dissection::{Dissection, Field, Value, dissect};
 pub use frame::compress;
 pub(crate) use frame::expand;

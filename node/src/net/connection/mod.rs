@@ -4,20 +4,20 @@
 //! outbox, seals them and writes. Each round polls both directions, so neither waits for the other: a peer that does not read is
 //! still read from, and a node that accepts no input still sends.
 
+mod frame_timer;
 mod receiving;
 mod sending;
 
 use super::connection_handle::ConnectionHandle;
 use super::inbox::{Inbox, Item, Permit, PermitFuture};
-use super::limits::{
-    FLUSH_TIMEOUT, MALFORMED_TIMEOUT, MAX_RECORD, MAX_TIMER, MAX_UNSENT, MIN_RATE, MIN_READ, SLOW_WRITE_INTERVAL,
-};
+use super::limits::{FLUSH_TIMEOUT, MALFORMED_TIMEOUT, MAX_TIMER, MAX_UNSENT, MIN_RATE, MIN_READ, SLOW_WRITE_INTERVAL};
 use super::links::DelayQueue;
 use super::pending_inbound::PendingSlot;
 use super::secure::{Channel, SecureError};
-use crate::proto::{CloseReason, ConnectionId, Direction, DisconnectReason, Input, Misbehavior, Priority, Timing};
-use crate::wire::FrameReader;
+use crate::proto::{CloseReason, ConnectionId, Direction, DisconnectReason, Input, Misbehavior, Timing};
+use crate::wire::Decoder;
 use bytes::{Buf, Bytes, BytesMut};
+use frame_timer::FrameTimer;
 use std::collections::VecDeque;
 use std::future::{Future, poll_fn};
 use std::io;
@@ -145,14 +145,6 @@ struct Round {
     permit: Option<Result<Permit, AcquireError>>,
 }
 
-/// A long frame of which some chunks have arrived.
-struct ChunkedFrame {
-    reader: FrameReader,
-    since: Instant,
-    /// [`Task::received`] when it began.
-    received: u64,
-}
-
 struct Task<S: Socket> {
     conn: Connection<S>,
     closing: Option<Closing>,
@@ -164,17 +156,12 @@ struct Task<S: Socket> {
     incoming: BytesMut,
     read_size: usize,
     plain: BytesMut,
-    frames: FrameReader,
-    /// Long frames that arrive in chunks, by priority.
-    chunked: [Option<Box<ChunkedFrame>>; Priority::ALL.len()],
+    decoder: Decoder,
+    frame_timer: FrameTimer,
     /// Whether a chunk arrived that the node task does not know of.
     received_chunk: bool,
-    /// Bytes received on the connection.
-    received: u64,
     /// An input that waits for room in the inbox.
     blocked: Option<(Input, PermitFuture)>,
-    /// When the current incomplete frame began.
-    partial_since: Option<Instant>,
     malformed_since: Option<Instant>,
 
     // Sending: frames, the next record, sealed records.
@@ -193,7 +180,7 @@ struct Task<S: Socket> {
 
 impl<S: Socket> Task<S> {
     fn new(conn: Connection<S>) -> Self {
-        let frames = FrameReader::new(conn.largest_block);
+        let decoder = Decoder::new(conn.largest_block);
         conn.socket.limit_buffer(MAX_UNSENT);
         let now = Instant::now();
         Self {
@@ -204,12 +191,10 @@ impl<S: Socket> Task<S> {
             incoming: BytesMut::new(),
             read_size: MIN_READ,
             plain: BytesMut::new(),
-            frames,
-            chunked: Default::default(),
+            decoder,
+            frame_timer: FrameTimer::new(now),
             received_chunk: false,
-            received: 0,
             blocked: None,
-            partial_since: None,
             malformed_since: None,
             batch: VecDeque::new(),
             staging: Vec::new(),
@@ -237,8 +222,7 @@ impl<S: Socket> Task<S> {
         let began = Instant::now();
         self.conn.handle.pause.running().await;
         let now = Instant::now();
-        self.partial_since = self.partial_since.map(|_| now);
-        self.chunked.iter_mut().flatten().for_each(|frame| frame.since = now);
+        self.frame_timer.restart(now);
         self.malformed_since = self.malformed_since.map(|_| now);
         (self.stalled_since, self.delayed) = (now, now);
         if let Some(closing) = &mut self.closing {
@@ -252,7 +236,7 @@ impl<S: Socket> Task<S> {
         if self.conn.pending_slot.is_some() && self.conn.handle.limits.is_established() {
             self.conn.pending_slot = None;
         }
-        self.receive_frames(now)?;
+        self.receive(now)?;
         self.seal_frames(now)?;
         self.update_closing(now).await?;
         let due = self.check_deadlines(now)?;
@@ -281,9 +265,7 @@ impl<S: Socket> Task<S> {
             if let Some((input, _)) = self.blocked.take() {
                 self.conn.inbox.send(Item::Input(input), Some(permit))?;
             }
-            // This node delayed the peer, so its frame gets its full time again.
-            self.partial_since = self.partial_since.map(|_| Instant::now());
-            self.chunked.iter_mut().flatten().for_each(|frame| frame.since = Instant::now());
+            self.frame_timer.restart(Instant::now());
         }
         Ok(())
     }
@@ -379,16 +361,10 @@ impl<S: Socket> Task<S> {
                 }
                 if let Some(since) = self.malformed_since {
                     check(since + MALFORMED_TIMEOUT, DisconnectReason::Misbehavior(Misbehavior::MalformedFrame))?;
-                } else if let Some(since) = self.partial_since
-                    && self.blocked.is_none()
+                } else if self.blocked.is_none()
+                    && let Some(due) = self.frame_timer.deadline(&self.decoder, timing.frame)
                 {
-                    let bytes = self.frames.partial().unwrap_or(MAX_RECORD) as u64;
-                    check(since + timing.frame + slowest_transfer(bytes), DisconnectReason::FrameTimeout)?;
-                }
-                for frame in self.chunked.iter().flatten().filter(|_| self.blocked.is_none()) {
-                    // More urgent frames between the chunks extend its time.
-                    let bytes = frame.reader.partial().unwrap_or(0) as u64 + self.received - frame.received;
-                    check(frame.since + timing.frame + slowest_transfer(bytes), DisconnectReason::FrameTimeout)?;
+                    check(due, DisconnectReason::FrameTimeout)?;
                 }
                 // The peer is not responsible for frames that this node holds back.
                 if !self.outgoing.is_empty() && !self.is_cut() {

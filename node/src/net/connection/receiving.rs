@@ -1,10 +1,15 @@
-//! Receiving: opens records, cuts frames, decodes messages and passes them to the node task.
+//! Receiving: reads, decodes and delivers.
+//!
+//! ```text
+//! socket → incoming → Channel::open → plain → Decoder → the node's inbox
+//! ```
+//!
+//! When the inbox is full, one input waits in `blocked` and the task stops reading, so that the transport slows the peer down.
 
-use super::{ChunkedFrame, Socket, Task};
-use crate::capture::{self, Way};
+use super::{Socket, Task};
 use crate::net::limits::{MAX_READ, MIN_READ};
-use crate::proto::{DisconnectReason, Input, Priority};
-use crate::wire::{Frame, FrameReader, Message, WireError, decode, encoded_len};
+use crate::proto::{DisconnectReason, Input};
+use crate::wire::{Decoded, Message, WireError, encoded_len};
 use bytes::{Buf, BytesMut};
 use std::sync::Arc;
 use tokio::time::Instant;
@@ -12,7 +17,7 @@ use tokio::time::Instant;
 impl<S: Socket> Task<S> {
     /// Adapts the read size: it grows while reads fill it, and shrinks while they do not.
     pub(super) fn on_read(&mut self, count: usize) {
-        self.received += count as u64;
+        self.frame_timer.on_read(count);
         if self.closing.is_some() {
             self.incoming.clear();
         }
@@ -23,30 +28,41 @@ impl<S: Socket> Task<S> {
         }
     }
 
-    /// Passes on all frames that have arrived, until the inbox is full.
-    pub(super) fn receive_frames(&mut self, now: Instant) -> Result<(), DisconnectReason> {
+    /// Delivers all messages that have arrived, until the inbox is full or a frame is malformed.
+    pub(super) fn receive(&mut self, now: Instant) -> Result<(), DisconnectReason> {
         if self.closing.is_some() {
             return Ok(());
         }
-        let mut progress = false;
+
+        let connection = self.conn.id;
         while self.blocked.is_none() && self.malformed_since.is_none() {
             if self.plain.is_empty() && !self.open_record()? {
                 break;
             }
-            progress |= self.receive_frame(now)?;
+
+            match self.decode(now) {
+                Ok(Decoded::Message(message)) => self.deliver_message(message)?,
+                Ok(Decoded::Skipped { code, bytes }) => self.deliver(Input::Unknown { connection, code, bytes }, 0)?,
+                Ok(Decoded::Part { .. }) => self.received_chunk = true,
+                Ok(Decoded::Incomplete) => {}
+                Err(error) => {
+                    self.malformed_since = Some(now);
+                    self.deliver(Input::Malformed { connection, error }, 0)?;
+                }
+            }
         }
+
+        // Over a slow connection, a long frame can take more time than a silent peer is given.
         if self.blocked.is_none() && std::mem::take(&mut self.received_chunk) {
-            self.blocked = self.conn.inbox.try_send(Input::ReceivedChunk { connection: self.conn.id }, 0)?;
+            self.deliver(Input::ReceivedChunk { connection }, 0)?;
         }
-        let partial = self.frames.partial().is_some() || !self.incoming.is_empty() || !self.plain.is_empty();
-        match (partial, self.partial_since) {
-            (false, _) => self.partial_since = None,
-            (true, Some(_)) if !progress => {}
-            (true, _) => self.partial_since = Some(now),
-        }
-        if !partial && self.read_size == MIN_READ {
+
+        let is_partial = self.decoder.partial().is_some() || !self.incoming.is_empty() || !self.plain.is_empty();
+        self.frame_timer.set_partial(is_partial, now);
+        if !is_partial && self.read_size == MIN_READ {
             // Idle connections keep no memory.
-            (self.incoming, self.plain) = (BytesMut::new(), BytesMut::new());
+            self.incoming = BytesMut::new();
+            self.plain = BytesMut::new();
         }
         Ok(())
     }
@@ -59,93 +75,42 @@ impl<S: Socket> Task<S> {
         Ok(true)
     }
 
-    /// Passes on the next frame of the opened record. Returns false if the frame is incomplete.
-    fn receive_frame(&mut self, now: Instant) -> Result<bool, DisconnectReason> {
-        let limits = &self.conn.handle.limits;
-        if limits.is_established() {
-            self.frames.set_established();
+    /// Takes the next frame from the opened record, within the limits that apply to the peer by now.
+    fn decode(&mut self, now: Instant) -> Result<Decoded, WireError> {
+        let handle = &self.conn.handle;
+        if handle.limits.is_established() {
+            self.decoder.set_established();
         }
-        self.frames.set_block_requested(limits.expects_block());
-        let connection = self.conn.id;
+        self.decoder.set_block_requested(handle.limits.expects_block());
+
         let mut rest = &self.plain[..];
-        let mut frame = self.frames.next(&mut rest);
-        let read = self.plain.len() - rest.len();
-        let mut chunked = None;
-        if let Ok(Some(Frame::Chunk { priority, mut data })) = frame {
-            let chunked_frame = self.chunked[priority].get_or_insert_with(|| {
-                let mut reader = FrameReader::new(self.conn.largest_block);
-                reader.set_established();
-                Box::new(ChunkedFrame { reader, since: now, received: self.received })
-            });
-            let reader = &mut chunked_frame.reader;
-            // Blocks have this priority. With others, a peer could make the node buffer several at a time.
-            reader.set_block_requested(limits.expects_block() && priority == Priority::Normal as usize);
-            frame = match reader.next(&mut data) {
-                Ok(None) => {
-                    self.plain.advance(read);
-                    // Over a slow connection, a whole chunk may take longer than a silent peer is given.
-                    self.received_chunk = true;
-                    return Ok(self.frames.partial().is_none());
-                }
-                Ok(Some(Frame::Chunk { .. })) => Err(WireError::Chunk),
-                Ok(_) if !data.is_empty() => Err(WireError::Chunk),
-                frame => frame,
-            };
-            chunked = Some(priority);
-        }
-        let tap = self.conn.handle.tap.get();
-        let captured = tap.and_then(|_| captured(frame.as_ref().ok()?.as_ref()?));
-        let (input, bytes) = match frame {
-            Ok(None) => {
-                self.plain.clear();
-                return Ok(false);
+        let decoded = match handle.tap.get() {
+            Some(tap) => {
+                self.decoder.decode_and_inspect(&mut rest, &mut |frame, is_chunked| tap.on_arrived(frame, is_chunked))?
             }
-            Ok(Some(Frame::Known { code, payload, bytes })) => match decode(code, payload) {
-                Ok(Some(message)) => {
-                    // It may have been compressed.
-                    let bytes = encoded_len(&message);
-                    limits.on_received(&message, self.conn.direction);
-                    if let Message::Handshake { hello } | Message::HandshakeAck { hello, .. } = &message {
-                        self.conn.handle.set_capabilities(hello.capabilities);
-                    }
-                    (Input::Received { connection, message: Arc::new(message), bytes }, bytes)
-                }
-                Ok(None) => (Input::Unknown { connection, code, bytes }, bytes),
-                Err(error) => (Input::Malformed { connection, error }, bytes),
-            },
-            Ok(Some(Frame::Unknown { code, bytes })) => (Input::Unknown { connection, code, bytes }, 0),
-            Ok(Some(Frame::Chunk { .. })) => (Input::Malformed { connection, error: WireError::Chunk }, 0),
-            Err(error) => (Input::Malformed { connection, error }, 0),
+            None => self.decoder.decode(&mut rest)?,
         };
-        if let Some(tap) = tap {
-            let frame = captured.unwrap_or_else(|| self.refused_frame(read, chunked.is_some()));
-            tap.on_arrived(capture::Frame { is_chunked: chunked.is_some(), ..frame });
+        self.plain.advance(self.plain.len() - rest.len());
+
+        self.frame_timer.on_decoded(&decoded, &self.decoder, now);
+        Ok(decoded)
+    }
+
+    fn deliver_message(&mut self, message: Message) -> Result<(), DisconnectReason> {
+        // The next frame may depend on this one, and can't wait for the node to handle it.
+        self.conn.handle.limits.on_received(&message, self.conn.direction);
+        if let Message::Handshake { hello } | Message::HandshakeAck { hello, .. } = &message {
+            self.conn.handle.set_capabilities(hello.capabilities);
         }
-        self.plain.advance(read);
-        if matches!(input, Input::Malformed { .. }) {
-            self.malformed_since = Some(now);
-        }
-        // The input may wait for the inbox. Its bytes are decoded, and not needed any more.
-        self.frames.release();
-        if let Some(priority) = chunked {
-            self.chunked[priority] = None;
-        }
+
+        // The frame may have been compressed.
+        let bytes = encoded_len(&message);
+        self.deliver(Input::Received { connection: self.conn.id, message: Arc::new(message), bytes }, bytes)
+    }
+
+    /// `bytes` is the room that the input takes in the inbox.
+    fn deliver(&mut self, input: Input, bytes: usize) -> Result<(), DisconnectReason> {
         self.blocked = self.conn.inbox.try_send(input, bytes)?;
-        Ok(true)
-    }
-
-    /// What there is of a frame that the reader has refused after it took `read` bytes of the record.
-    fn refused_frame(&self, read: usize, is_chunk: bool) -> capture::Frame {
-        let (taken, rest) = self.plain.split_at(read);
-        let parts: &[&[u8]] = if is_chunk { &[taken] } else { &[self.frames.buffered(), rest] };
-        capture::Frame::from_start(Way::Received, parts)
-    }
-}
-
-fn captured(frame: &Frame<'_>) -> Option<capture::Frame> {
-    match *frame {
-        Frame::Known { code, payload, .. } => Some(capture::Frame::from_wire(Way::Received, code, payload)),
-        Frame::Unknown { code, bytes } => Some(capture::Frame::skipped(code, bytes)),
-        Frame::Chunk { .. } => None,
+        Ok(())
     }
 }

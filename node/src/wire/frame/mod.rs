@@ -191,8 +191,7 @@ impl FrameReader {
     }
 
     /// What has arrived of a frame in earlier pieces.
-    #[cfg(feature = "tcp")]
-    pub(crate) fn buffered(&self) -> &[u8] {
+    pub(super) fn buffered(&self) -> &[u8] {
         &self.buffer
     }
 
