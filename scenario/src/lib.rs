@@ -1,5 +1,20 @@
 //! Runs a preset against a network of nodes, and follows what happens.
 //!
+//! # Run a preset
+//!
+//! ```
+//! use rumormill_scenario::{Preset, Scenario};
+//!
+//! let result = Scenario::simulated(&Preset::find("hello")?).run();
+//!
+//! assert!(!result.outcome.has_failed());
+//! assert!(result.facts().chain_growth() >= 3);
+//! # Ok::<(), rumormill_scenario::PresetError>(())
+//! ```
+//!
+//! A [`Preset`] describes nodes, links, faults and expectations. A [`Scenario`] plays it, and lets you choose another [`Backend`] or
+//! duration, or follow the events. The [`RunResult`] contains the verdict and everything that was measured.
+//!
 //! # Test a protocol
 //!
 //! [`ProtocolTest`] runs your [`Protocol`](rumormill_node::Protocol) on simulated nodes, while the preset `chaos` partitions, kills and
@@ -52,29 +67,7 @@
 //! To repeat only this run, call `.run([2])`
 //! ```
 //!
-//! # Run a preset
-//!
-//! ```
-//! use rumormill_scenario::state::model::UserCommand;
-//! use rumormill_scenario::{NodeFactory, Plan, Preset, RunSettings, ScenarioRunner, SimulationBackend};
-//! use std::sync::{Arc, atomic::AtomicBool, mpsc};
-//!
-//! let preset = Preset::find("hello")?;
-//! let plan = Plan::new(&preset);
-//! let mut simulation = SimulationBackend::new(&NodeFactory::new(&preset, None));
-//!
-//! // Nobody listens to this run, sends it commands, or saves it.
-//! let settings = RunSettings { duration: Some(plan.default_duration()), ..RunSettings::default() };
-//! let runner = ScenarioRunner::new(&mut simulation, &plan, settings, Vec::new(), Arc::new(()), Box::new(|_| String::new()));
-//! let (_, commands) = mpsc::channel::<UserCommand>();
-//! let (_, checker, _) = runner.run(&commands, &AtomicBool::new(false));
-//!
-//! assert!(checker.facts().chain_growth() >= 3);
-//! # Ok::<(), rumormill_scenario::PresetError>(())
-//! ```
-//!
-//! A [`Preset`] describes nodes, links, faults and expectations. The [`ScenarioRunner`] plays it on a [`Backend`]: the fault
-//! scheduler turns its [`Plan`] into actions, and the expectation checker follows the nodes' events.
+//! # Modules
 //!
 //! Each module uses only those above it in this table. What a program needs to run a preset is also at the root.
 //!
@@ -122,9 +115,9 @@ pub use preset::{
 };
 pub use protocol_test::ProtocolTest;
 pub use run::{
-    Action, Backend, CommandRequest, NodeAction, NodeCommand, NodeFactory, NodePlan, Readers, RunListener, RunSettings,
-    SavePreset, SavedNetwork, ScenarioRunner, SimulationBackend, clock_lead, genesis_spec, node_command, node_keys, node_seed,
-    preset_with_faults, save_preset, supported_controls, system_time,
+    Action, Backend, CommandRequest, NodeAction, NodeCommand, NodeFactory, NodePlan, Readers, RunListener, RunResult,
+    RunSettings, SavePreset, SavedNetwork, Scenario, ScenarioRunner, SimulationBackend, clock_lead, genesis_spec, node_command,
+    node_keys, node_seed, preset_with_faults, save_preset, supported_controls, system_time,
 };
 #[cfg(feature = "tcp")]
 pub use run::{CHILD_COMMAND, NodeClients, RunDirectory, SocketBackend, read_setup, reorg, run_child};

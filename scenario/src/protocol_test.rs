@@ -2,12 +2,9 @@
 
 use crate::preset::{EngineKind, Plan, Preset, preset_change};
 use crate::report::{NOTHING_CHECKED, Report};
-use crate::run::{NodeFactory, RunSettings, ScenarioRunner, SimulationBackend};
-use crate::state::model::UserCommand;
+use crate::run::{NodeFactory, RunSettings, Scenario, SimulationBackend};
 use rumormill_node::proto::{Protocol, ProtocolFactories};
 use std::panic::{AssertUnwindSafe, catch_unwind};
-use std::sync::atomic::AtomicBool;
-use std::sync::{Arc, mpsc};
 
 /// Simulates a protocol with many seeds of a preset, and panics at the first one that fails.
 ///
@@ -81,11 +78,10 @@ impl ProtocolTest {
         simulation.set_threads(1);
 
         let settings = RunSettings { duration: Some(plan.default_duration()), reports_memory: false, ..RunSettings::default() };
-        let runner = ScenarioRunner::new(&mut simulation, &plan, settings, Vec::new(), Arc::new(()), Box::new(|_| String::new()));
-        let (_, commands) = mpsc::channel::<UserCommand>();
-        let (outcome, checker, _) = runner.run(&commands, &AtomicBool::new(false));
+        let result = Scenario::new(&mut simulation, &plan).settings(settings).run();
+        let outcome = &result.outcome;
 
-        let report = Report { preset, plan: &plan, outcome: &outcome, facts: checker.facts() };
+        let report = Report { preset, plan: &plan, outcome, facts: result.facts() };
         if report.has_checked_nothing() {
             eprintln!("warning: with seed {}, {NOTHING_CHECKED}", preset.seed);
         }

@@ -5,8 +5,8 @@ use crate::program::Protocols;
 use rumormill_node::util::lock;
 use rumormill_scenario::preset::{EngineKind, TimelineEntry};
 use rumormill_scenario::report::{Report, RunReport};
-use rumormill_scenario::state::model::{RunFailure, UserCommand};
-use rumormill_scenario::{Backend, Plan, Preset, RunListener, RunSettings, ScenarioRunner, What};
+use rumormill_scenario::state::model::RunFailure;
+use rumormill_scenario::{Backend, Plan, Preset, RunListener, RunResult, RunSettings, Scenario, What};
 use std::collections::BTreeSet;
 use std::num::NonZeroUsize;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -83,10 +83,8 @@ pub(crate) fn finish(
     observer: Arc<dyn RunListener>,
     cancelled: &AtomicBool,
 ) -> FinishedRun {
-    let (_, commands) = mpsc::channel::<UserCommand>();
-    let save = Box::new(|_: &[TimelineEntry]| "there are no manual faults".to_owned());
-    let runner = ScenarioRunner::new(backend, plan, settings, Vec::new(), observer, save);
-    let (outcome, checker, faults) = runner.run(&commands, cancelled);
+    let RunResult { outcome, checker, faults, .. } =
+        Scenario::new(backend, plan).settings(settings).listener(observer).run_until(cancelled);
     backend.stop();
     let report = Report { preset, plan, outcome: &outcome, facts: checker.facts() };
     let mut arrivals = Vec::new();

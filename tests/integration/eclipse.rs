@@ -3,12 +3,11 @@
 //! Each seed gives another network. By default a few seeds run for ten minutes of virtual time. To run fifty for an hour each,
 //! with the lowest counts: `cargo test --release --test integration eclipse -- --ignored --nocapture`
 
-use crate::common::run_preset::run_preset;
 use rand::rngs::ChaCha8Rng;
 use rand::{RngExt, SeedableRng};
 use rumormill_node::chain::NodeId;
 use rumormill_node::proto::{ConnectionId, Direction, Event, EventSink, NodeEvent, Time};
-use rumormill_scenario::{Backend, NodeFactory, Plan, Preset, SimulationBackend, Topology};
+use rumormill_scenario::{Backend, NodeFactory, Plan, Preset, Scenario, SimulationBackend, Topology};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
@@ -120,7 +119,7 @@ fn lowest_honest_outbound(name: &str, seed: u64, duration: Duration) -> usize {
         let counter = Arc::clone(&counter);
         Arc::new(move |event| counter.lock().unwrap().on_event(&event))
     };
-    let (outcome, _) = run_preset(&mut backend, &Plan::new(&preset), duration, vec![sink]);
+    let outcome = Scenario::new(&mut backend, &Plan::new(&preset)).duration(duration).sink(sink).run().outcome;
     assert!(outcome.elapsed >= duration, "{name}, seed {seed}: it ended after {:?}", outcome.elapsed);
     let (lowest, node, at) = counter.lock().unwrap().lowest.expect("the run is longer than the start-up");
     println!("{name}, seed {seed}: lowest count {lowest}, n{node} after {:.0?}", at.since(start));

@@ -6,12 +6,11 @@
 //!   directory, which has each TOML block that begins with a comment like `# name.toml` as a file.
 //!   Of commands for running nodes, several machines and browsers, only the arguments are checked: `tests/system` runs them.
 
-use crate::common::run_preset::run_preset;
 use crate::common::{TestNodes, rumormill, run};
 use clap::{CommandFactory, Parser};
 use rumormill::cli::Arguments;
 use rumormill_scenario::state::model::Verdict;
-use rumormill_scenario::{NodeFactory, Plan, Preset, SimulationBackend};
+use rumormill_scenario::{NodeFactory, Plan, Preset, Scenario, SimulationBackend};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::Path;
@@ -137,7 +136,7 @@ fn preset_works(place: &str, fragment: &toml::Table) {
     let plan = Plan::new(&preset);
     let duration = if fragment.contains_key("duration") { plan.default_duration() } else { min_duration(&plan) };
     let mut backend = SimulationBackend::new(&NodeFactory::new(&preset, None));
-    let (outcome, _) = run_preset(&mut backend, &plan, duration, Vec::new());
+    let outcome = Scenario::new(&mut backend, &plan).duration(duration).run().outcome;
     for line in &outcome.lines {
         assert_eq!(line.verdict, Verdict::Met, "{place}: {} ({})", line.text, line.measured);
     }

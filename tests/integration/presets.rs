@@ -1,10 +1,9 @@
 //! Runs every built-in preset in the simulation: its expectations are met, and its seed always gives the same events.
 
-use crate::common::run_preset::run_preset;
 use rumormill_node::proto::EventSink;
 use rumormill_scenario::measure::ExpectationChecker;
 use rumormill_scenario::state::model::Verdict;
-use rumormill_scenario::{BUILT_IN, Backend, NodeFactory, Outcome, Plan, Preset, SimulationBackend};
+use rumormill_scenario::{BUILT_IN, Backend, NodeFactory, Outcome, Plan, Preset, RunResult, Scenario, SimulationBackend};
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
@@ -30,7 +29,7 @@ fn run(preset: &Preset, duration: Option<Duration>) -> (Outcome, ExpectationChec
         })
     };
     let duration = duration.unwrap_or_else(|| plan.default_duration());
-    let (outcome, checker) = run_preset(&mut backend, &plan, duration, vec![sink]);
+    let RunResult { outcome, checker, .. } = Scenario::new(&mut backend, &plan).duration(duration).sink(sink).run();
     let hash = hasher.lock().unwrap().finish();
     (outcome, checker, hash)
 }

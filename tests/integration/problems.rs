@@ -4,7 +4,7 @@ use rumormill_node::proto::{EventSink, Time};
 use rumormill_scenario::state::model::{Problem, ProblemKind, Severity, UserCommand};
 use rumormill_scenario::state::{RunEvent, RunInfo, RunState};
 use rumormill_scenario::{
-    Backend, NodeFactory, Plan, Preset, Readers, RunListener, RunSettings, ScenarioRunner, SimulationBackend, Speed,
+    Backend, NodeFactory, Plan, Preset, Readers, RunListener, RunSettings, Scenario, SimulationBackend, Speed,
 };
 use std::mem::discriminant;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -288,9 +288,8 @@ fn run(preset: &str, speed: Speed) -> Vec<(Duration, Vec<Problem>)> {
     let sink: EventSink = Arc::new(move |event| events.observer.lock().unwrap().observe(&event));
     let readers = Readers { observers: true, ..Readers::default() };
     let settings = RunSettings { duration: plan.duration, speed, readers, ..RunSettings::default() };
-    let save = Box::new(|_: &[_]| String::new());
-    let runner = ScenarioRunner::new(&mut backend, &plan, settings, vec![sink], observer.clone(), save);
-    runner.run(&receiver, &observer.shutdown);
+    let runner = Scenario::new(&mut backend, &plan).settings(settings).sink(sink).listener(observer.clone()).into_runner();
+    runner.serve(&receiver, &observer.shutdown);
     observer.diagnose(start + backend.elapsed());
     std::mem::take(&mut *observer.problems.lock().unwrap())
 }

@@ -2,16 +2,13 @@ use super::*;
 use crate::measure::{ExpectationChecker, TipStatus};
 use crate::preset::{EngineKind, Fault, Plan};
 use crate::run::tests::{SMALL, simulate};
-use crate::run::{NodeFactory, RunSettings, ScenarioRunner, SimulationBackend};
-use crate::state::model::{ExpectationLine, UserCommand, Verdict};
+use crate::run::{NodeFactory, RunResult, RunSettings, Scenario, SimulationBackend};
+use crate::state::model::{ExpectationLine, Verdict};
 use crate::values::Speed;
 use rumormill_node::chain::{BlockId, Hash256};
 use rumormill_node::proto::Time;
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::Arc;
-use std::sync::atomic::AtomicBool;
-use std::sync::mpsc::channel;
 use std::time::Duration;
 
 fn line(text: &str, verdict: Verdict) -> ExpectationLine {
@@ -280,9 +277,7 @@ fn run(text: &str) -> (u64, u64, Vec<String>) {
     let plan = Plan::new(&preset);
     let settings = RunSettings { duration: plan.duration, ..RunSettings::default() };
     let mut backend = SimulationBackend::new(&NodeFactory::new(&preset, None));
-    let (_sender, commands) = channel::<UserCommand>();
-    let runner = ScenarioRunner::new(&mut backend, &plan, settings, Vec::new(), Arc::new(()), Box::new(|_| String::new()));
-    let (_, checker, _) = runner.run(&commands, &AtomicBool::new(false));
+    let RunResult { checker, .. } = Scenario::new(&mut backend, &plan).settings(settings).run();
     let facts = checker.facts();
     (facts.planned_transfers.count, facts.transfers().0, load_limits(&preset, facts))
 }

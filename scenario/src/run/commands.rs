@@ -1,7 +1,8 @@
 //! Dashboard commands: carries them out in a run, or translates them for a single node.
 
 use super::backend::NodeAction;
-use super::runner::ScenarioRunner;
+use super::runner::{SavePreset, ScenarioRunner};
+use super::user_changes;
 use crate::preset::{EngineKind, Fault};
 use crate::state::RunEvent;
 use crate::state::model::{Abilities, UserCommand};
@@ -9,11 +10,10 @@ use crate::values::format::coins;
 use crate::values::{PEER_FORMAT, PeerAddress, Selection, Speed};
 use rumormill_node::chain::{NodeId, Transfer};
 use rumormill_node::proto::{Command, HostPeer};
-use rumormill_node::store::{MemoryStore, SharedStore, Store};
+use rumormill_node::store::{Batch, MemoryStore, SharedStore, Store};
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::time::Duration;
 use tokio::sync::oneshot;
-use web_time::Instant;
 
 /// A command, and who waits for its result: what was done, or why it was not.
 pub struct CommandRequest(Request);
@@ -61,6 +61,20 @@ pub fn supported_controls(engine: EngineKind, readonly: bool) -> Abilities {
     }
 }
 
+/// What the user may do with a run, and what they have put aside.
+pub(super) struct Controls {
+    is_readonly: bool,
+    save: Option<SavePreset>,
+    /// The chains of all nodes at the moments that the user saved.
+    snapshots: Vec<Vec<Option<Batch>>>,
+}
+
+impl Controls {
+    pub(super) fn new(is_readonly: bool, save: Option<SavePreset>) -> Self {
+        Self { is_readonly, save, snapshots: Vec::new() }
+    }
+}
+
 impl ScenarioRunner<'_> {
     /// Carries out a command, and shows what was done or why it was not.
     pub fn handle_command(&mut self, request: CommandRequest) {
@@ -68,18 +82,20 @@ impl ScenarioRunner<'_> {
             Request::Run(command, reply) => (command, reply),
             Request::Note(node, command) => return self.note_command(node, &command),
             Request::Omit(what) => {
-                self.user_changes.omitted.insert(what);
+                self.cluster.user_changes.omitted.insert(what);
                 return;
             }
         };
         let Some(result) = self.run_command(&command) else { return };
         // Only programs wait for a reply.
-        if self.settings.allows_play && result.is_ok() && reply.is_none() && command.changes_network() {
-            self.is_play = true;
-            self.publish_all();
+        if result.is_ok() && reply.is_none() && command.changes_network() {
+            self.judge.on_user_change();
+            if self.judge.is_waived() {
+                self.presenter.show_all(&mut self.cluster, &self.judge);
+            }
         }
         let (Ok(text) | Err(text)) = &result;
-        self.listener.control(self.now(), RunEvent::Notice { text: text.clone() });
+        self.publish(RunEvent::Notice { text: text.clone() });
         if let Some(reply) = reply {
             // The caller may have given up.
             let _ = reply.send(result);
@@ -87,67 +103,70 @@ impl ScenarioRunner<'_> {
     }
 
     fn save_chains(&mut self) -> Result<String, String> {
-        let chains: Result<Vec<_>, _> = self.backend.stores().iter().map(SharedStore::copy).collect();
+        let chains: Result<Vec<_>, _> = self.cluster.backend.stores().iter().map(SharedStore::copy).collect();
         let chains = chains.map_err(|error| error.to_string())?;
         if chains.is_empty() {
             return Err("only nodes that keep their chains in memory have snapshots: omit --processes and --data-dir".to_owned());
         }
-        self.snapshots.push(chains);
-        Ok(format!("saved snapshot {}", self.snapshots.len()))
+        self.controls.snapshots.push(chains);
+        Ok(format!("saved snapshot {}", self.controls.snapshots.len()))
     }
 
     fn restore_chains(&mut self, number: Option<usize>) -> Result<String, String> {
-        let number = number.unwrap_or(self.snapshots.len());
-        let chains = number.checked_sub(1).and_then(|index| self.snapshots.get(index));
-        let chains = chains.cloned().ok_or_else(|| match self.snapshots.len() {
+        let number = number.unwrap_or(self.controls.snapshots.len());
+        let chains = number.checked_sub(1).and_then(|index| self.controls.snapshots.get(index));
+        let chains = chains.cloned().ok_or_else(|| match self.controls.snapshots.len() {
             0 => "there is no snapshot yet: use lab_snapshot first".to_owned(),
             count => format!("there is no snapshot {number}: choose 1 to {count}"),
         })?;
         self.inject(Fault::Kill(Selection::All), None)?;
         // Nodes that were added since then start without blocks.
-        for (store, chain) in self.backend.stores().iter().zip(chains.iter().chain(std::iter::repeat(&None))) {
+        for (store, chain) in self.cluster.backend.stores().iter().zip(chains.iter().chain(std::iter::repeat(&None))) {
             let mut restored = MemoryStore::new();
             // A store in memory cannot fail.
             chain.iter().for_each(|chain| drop(restored.commit(chain)));
             store.replace(Box::new(restored));
         }
         self.inject(Fault::Restart(Selection::All), None)?;
-        self.user_changes.omitted.insert("the return to a snapshot");
+        self.cluster.user_changes.omitted.insert("the return to a snapshot");
         Ok(format!("restarted all nodes with snapshot {number}"))
     }
 
     /// Returns `None` for commands without a result.
     fn run_command(&mut self, command: &UserCommand) -> Option<Result<String, String>> {
-        let elapsed = self.backend.elapsed();
-        let supported = supported_controls(self.backend.kind(), self.settings.readonly);
+        let elapsed = self.cluster.elapsed();
+        let supported = supported_controls(self.cluster.backend.kind(), self.controls.is_readonly);
         let result = match command {
             // The console ends the run; only a replay can seek.
             UserCommand::Quit | UserCommand::Seek(_) => return None,
             UserCommand::Listen(link) => {
-                self.choose_conversation(link.as_ref());
+                self.presenter.conversations.choose(&mut self.cluster, &self.presenter.audience, link.as_ref());
                 return None;
             }
             UserCommand::TogglePause | UserCommand::Step | UserCommand::Speed(_) | UserCommand::Slide(_) if !supported.pause => {
                 Err("only virtual time can be paused, stepped and sped up: use --engine simulation".to_owned())
             }
             UserCommand::TogglePause => {
-                self.toggle_pause();
-                Ok(if self.pace.is_paused { "paused" } else { "resumed" }.to_owned())
+                self.presenter.toggle_pause(&mut self.cluster);
+                Ok(if self.presenter.pace.is_paused { "paused" } else { "resumed" }.to_owned())
             }
             UserCommand::Slide(slide) => {
-                self.go_to_slide(*slide);
+                self.presenter.go_to_slide(&mut self.cluster, *slide);
                 return None;
             }
             UserCommand::Speed(percent) => {
-                self.set_pace(Speed::new(*percent), self.pace.is_paused);
-                Ok(format!("speed {}", self.pace.speed))
+                self.presenter.set_speed(&self.cluster, Speed::new(*percent));
+                Ok(format!("speed {}", self.presenter.pace.speed))
             }
-            UserCommand::Step if self.pace.is_paused => {
+            UserCommand::Step if self.presenter.pace.is_paused => {
                 self.step();
                 return None;
             }
             UserCommand::Step => Err("pause the run first".to_owned()),
-            UserCommand::SavePreset => self.save_preset(),
+            UserCommand::SavePreset => match &self.controls.save {
+                Some(save) => user_changes::save(&self.cluster, save),
+                None => Err("this run cannot be saved".to_owned()),
+            },
             UserCommand::Topology(_) => Err("the preset decides how the nodes of a cluster are linked".to_owned()),
             _ if !supported.faults => Err("this run is read-only (--readonly)".to_owned()),
             UserCommand::SaveChains => self.save_chains(),
@@ -162,7 +181,7 @@ impl ScenarioRunner<'_> {
                     count => format!("undid all {count} faults"),
                 })
             }),
-            _ => match node_command(command, |node| self.backend.address(node)) {
+            _ => match node_command(command, |node| self.cluster.backend.address(node)) {
                 Some(command) => command.and_then(|command| self.send_node_command(command)),
                 None => return None,
             },
@@ -170,22 +189,22 @@ impl ScenarioRunner<'_> {
         Some(result)
     }
 
-    pub(super) fn set_pace(&mut self, speed: Speed, paused: bool) {
-        self.pace.set(speed, paused, Instant::now(), self.backend.elapsed());
-        self.publish_clock();
+    fn note_command(&mut self, node: u32, command: &Command) {
+        user_changes::note_command(&mut self.cluster, node, command);
+        self.store_network();
     }
 
     fn inject(&mut self, fault: Fault, duration: Option<Duration>) -> Result<String, String> {
-        let elapsed = self.backend.elapsed();
+        let elapsed = self.cluster.elapsed();
         self.change_faults(|faults| faults.inject(elapsed, fault, duration))
     }
 
     fn send_node_command(&mut self, command: NodeCommand) -> Result<String, String> {
         let NodeCommand { node, command, description } = command;
-        self.faults.check_running(node)?;
+        self.cluster.faults.check_running(node)?;
         self.note_command(node, &command);
-        self.backend.control(node, NodeAction::Command(command))?;
-        Ok(format!("{} {description}", self.faults.names.of(node)))
+        self.cluster.backend.control(node, NodeAction::Command(command))?;
+        Ok(format!("{} {description}", self.cluster.faults.names.of(node)))
     }
 }
 

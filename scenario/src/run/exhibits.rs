@@ -1,11 +1,12 @@
-//! Takes from the nodes what the panels `punch` and `tamper` show: captured messages, and stored blocks.
+//! Takes from the nodes what the panels `punch`, `tamper` and `mempool` show: captured messages, stored blocks, and the next block.
 
 use super::backend::Backend;
-use super::runner::ScenarioRunner;
+use super::cluster::Cluster;
 use crate::measure::RunFacts;
 use crate::preset::{CopiedBlock, HolePunch, PanelKind, PunchSide};
 use rumormill_node::capture::{Content, Query, Remote};
 use rumormill_node::chain::NodeId;
+use rumormill_node::proto::Counters;
 use rumormill_node::store::Store;
 use rumormill_node::wire::limits::FRAME_HEADER;
 use rumormill_node::wire::{Message, decode};
@@ -17,22 +18,27 @@ const COPIED_BLOCKS: usize = 3;
 /// The recent blocks among which those with payments are looked for.
 const SEARCHED_BLOCKS: usize = 12;
 
-impl ScenarioRunner<'_> {
-    /// Each is taken once, as soon as the nodes have it.
-    pub(super) fn collect_exhibits(&mut self) {
-        let Some(staging) = &mut self.story.staging else { return };
-        let facts = self.checker.facts();
+/// The punch and the blocks are taken once, as soon as the nodes have them.
+pub(super) fn collect(cluster: &mut Cluster<'_>) {
+    let Some(staging) = &mut cluster.story.staging else { return };
+    let facts = cluster.checker.facts();
 
-        // Captures are bounded, so this can't wait until the panel appears.
-        if staging.ever_shows(PanelKind::Punch) && staging.stage.punch.is_none() {
-            staging.stage.punch = first_punch(&mut *self.backend, facts).map(Box::new);
-        }
+    // Captures are bounded, so this can't wait until the panel appears.
+    if staging.ever_shows(PanelKind::Punch) && staging.stage.punch.is_none() {
+        staging.stage.punch = first_punch(&mut *cluster.backend, facts).map(Box::new);
+    }
 
-        if !staging.shows(PanelKind::Tamper) {
-            staging.stage.copied_blocks.clear();
-        } else if staging.stage.copied_blocks.is_empty() {
-            staging.stage.copied_blocks = copy_blocks(&*self.backend, facts).unwrap_or_default();
-        }
+    if !staging.shows(PanelKind::Tamper) {
+        staging.stage.copied_blocks.clear();
+    } else if staging.stage.copied_blocks.is_empty() {
+        staging.stage.copied_blocks = copy_blocks(&*cluster.backend, facts).unwrap_or_default();
+    }
+
+    let mut miners = cluster.first_miner.into_iter().chain(0..cluster.count);
+    if staging.shows(PanelKind::Mempool)
+        && let Some(miner) = miners.find(|node| cluster.faults.is_responsive(*node))
+    {
+        cluster.backend.read(miner, Counters::NextBlock);
     }
 }
 

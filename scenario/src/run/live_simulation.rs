@@ -1,11 +1,10 @@
 //! A simulation for a dashboard that runs on its caller's thread: time passes only while the caller takes turns.
 
-use super::backend::{Backend, BackendHandle, SimulationBackend};
 use super::lesson::{LessonProgress, Part};
-use super::{NodeFactory, Readers, RunListener, RunSettings, ScenarioRunner, supported_controls};
+use super::{Readers, RunListener, RunSettings, Scenario, ScenarioRunner, supported_controls};
 use crate::measure::{Outcome, SpeedMeter};
 use crate::preset::lessons::LessonRuns;
-use crate::preset::{EngineKind, Plan, Preset, TimelineEntry};
+use crate::preset::{EngineKind, Preset, TimelineEntry};
 use crate::state::model::{Snapshot, UserCommand};
 use crate::state::{EventFold, EventQueue, Record, RunEvent, RunInfo};
 use crate::values::Speed;
@@ -63,11 +62,11 @@ impl LiveSimulation {
     /// Without a `speed`, the preset and its story set it.
     pub fn start(preset: Preset, speed: Option<Speed>, save: SaveRun) -> Self {
         let preset = Preset { engine: EngineKind::Simulation, ..preset };
-        let plan = Plan::new(&preset);
-        let backend = Box::new(SimulationBackend::new(&NodeFactory::new(&preset, None)));
-        let start = backend.start_time();
+        let scenario = Scenario::simulated(&preset);
+        let start = scenario.start_time();
+        let duration = scenario.plan.default_duration();
         let settings = RunSettings {
-            duration: Some(plan.default_duration()),
+            duration: Some(duration),
             end_after_verdict: false,
             speed: speed.unwrap_or(preset.dashboard_speed()),
             story_sets_speed: speed.is_none(),
@@ -78,7 +77,7 @@ impl LiveSimulation {
             ..RunSettings::default()
         };
 
-        let info = RunInfo::new(&preset, plan.count, start, settings.speed);
+        let info = RunInfo::new(&preset, scenario.plan.count, start, settings.speed);
         let collector = Arc::new(Collector { lines: EventQueue::with_capacity(EVENTS), now: Mutex::new(start) });
         let mut fold = EventFold::new(&info, Arc::clone(&collector.lines)).keeping_current();
         fold.state.base.controls = supported_controls(EngineKind::Simulation, false);
@@ -88,16 +87,14 @@ impl LiveSimulation {
             let preset = preset.clone();
             Box::new(move |changes: &[TimelineEntry]| save(&preset, changes))
         };
-        let sinks = vec![collector.lines.sink()];
-        let listener = Arc::clone(&collector);
-        let mut runner =
-            ScenarioRunner::with_backend(BackendHandle::Owned(backend), &plan, settings, sinks, listener, save_changes);
+        let scenario = scenario.settings(settings).sink(collector.lines.sink()).listener(collector.clone());
+        let mut runner = scenario.on_save(save_changes).into_runner();
         runner.start();
 
         Self {
             runner,
             preset,
-            duration: plan.default_duration(),
+            duration,
             collector,
             info,
             fold,
@@ -170,10 +167,10 @@ impl LiveSimulation {
         if lesson.part() == Part::Answer {
             // Both runs are over.
         } else if LessonProgress::ends_run(&command, &snapshot) {
-            if let Some(next) = lesson.finish_run(snapshot, self.runner.is_play) {
+            if let Some(next) = lesson.finish_run(snapshot, self.runner.judge.is_waived()) {
                 *self = Self::start(next, None, Rc::clone(&self.save));
             } else {
-                self.runner.set_pace(self.runner.pace.speed, true);
+                self.runner.presenter.pause(&self.runner.cluster);
             }
         } else {
             self.command(command);

@@ -1,33 +1,46 @@
 //! Runs a preset.
 //!
 //! The [`NodeFactory`] derives the keys, the chain and the configuration of each node from the preset. The [`FaultScheduler`] turns
-//! the timeline and the user's faults into [`Action`]s, and a [`Backend`] performs them: in virtual time, or over TCP. The
-//! [`ScenarioRunner`] connects these with the expectation checker, keeps the pace, and executes the commands of the dashboard.
+//! the timeline and the user's faults into [`Action`]s, and a [`Backend`] performs them: in virtual time, or over TCP.
+//!
+//! A [`Scenario`] sets up a run, and the [`ScenarioRunner`] loops over these steps, between which it executes the user's commands:
+//!
+//! | Step | File | State |
+//! |---|---|---|
+//! | Advance | `cluster` | The nodes, and all that follows their events |
+//! | Apply faults | `faults`, `effects` | The timeline and the active faults |
+//! | Sample | `sampler` | When counters and memory are read next |
+//! | Judge | `judge` | Whether the run is running, settling or decided |
+//! | Present | `presenter`, `audience` | The pace, the current slide, and what has been announced |
 
 mod adversary;
+mod audience;
 mod backend;
+mod cluster;
 mod commands;
 mod conversations;
+mod effects;
 mod exhibits;
 mod failures;
 mod faults;
+mod judge;
 mod lesson;
 mod listener;
 mod live_simulation;
 mod node_factory;
 mod pace;
-mod presenting;
+mod presenter;
 #[cfg(feature = "tcp")]
 mod reorg;
 mod runner;
+mod sampler;
 mod save;
 mod saved_network;
+mod scenario;
 mod settings;
 mod shrink;
 mod story;
 mod user_changes;
-mod verdict;
-mod waking;
 
 pub use backend::{Action, Backend, NodeAction, SimulationBackend, clock_lead, system_time};
 #[cfg(feature = "tcp")]
@@ -42,6 +55,7 @@ pub use reorg::reorg;
 pub use runner::{SavePreset, ScenarioRunner};
 pub use save::{preset_with_faults, save_as_new, save_preset};
 pub use saved_network::SavedNetwork;
+pub use scenario::{RunResult, Scenario};
 pub use settings::{Readers, RunSettings};
 pub use shrink::shrink;
 

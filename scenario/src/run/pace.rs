@@ -27,6 +27,11 @@ impl Pace {
         *self = Self { speed, is_paused, anchor: (now, elapsed), lag: Duration::ZERO };
     }
 
+    /// Continues from `elapsed` without making up for the real time until `now`.
+    pub(super) fn restart(&mut self, now: Instant, elapsed: Duration) {
+        self.set(self.speed, self.is_paused, now, elapsed);
+    }
+
     /// The time that the run should have reached by `now`; `None`: as far as it gets.
     pub(super) fn target(&mut self, now: Instant, elapsed: Duration) -> Option<Duration> {
         if self.speed == Speed::FULL {

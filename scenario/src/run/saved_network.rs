@@ -2,7 +2,8 @@
 //!
 //! Only lasting changes count. A fault that can be undone ends with its run.
 
-use super::runner::ScenarioRunner;
+use super::audience::Audience;
+use super::cluster::Cluster;
 use crate::limits::{MAX_SIMULATED_NODES, MAX_TRIES};
 use crate::preset::Preset;
 use crate::state::RunEvent;
@@ -68,49 +69,45 @@ pub(super) struct Keeper {
     has_failed: bool,
 }
 
-impl ScenarioRunner<'_> {
-    /// Continues with the network of an `earlier` run, and calls `store` whenever it changes. Call it before the run starts.
-    pub fn keep_network(
-        &mut self,
-        earlier: Option<SavedNetwork>,
-        store: impl FnMut(&SavedNetwork) -> Result<(), String> + 'static,
-    ) {
+impl Keeper {
+    /// Gives the cluster the network of an `earlier` run.
+    pub(super) fn resume(cluster: &mut Cluster<'_>, earlier: Option<SavedNetwork>, store: Store) -> Self {
         if let Some(earlier) = &earlier {
-            self.faults.restore(earlier);
+            cluster.faults.restore(earlier);
             let has_new_rate =
-                |(index, node): (u32, &SavedNode)| node.hash_rate.is_some_and(|rate| rate > 0 || index < self.count);
+                |(index, node): (u32, &SavedNode)| node.hash_rate.is_some_and(|rate| rate > 0 || index < cluster.count);
             if (0..).zip(&earlier.nodes).any(has_new_rate) {
-                self.user_changes.omitted.insert("the hash power from earlier runs");
+                cluster.user_changes.omitted.insert("the hash power from earlier runs");
             }
         }
-        self.keeper = Some(Keeper { stored: earlier, store: Box::new(store), has_failed: false });
+        Self { stored: earlier, store, has_failed: false }
     }
 
     /// Stores the network if it has changed. After a failure, each call tries again.
-    pub(super) fn store_network(&mut self) {
-        let now = self.now();
-        let Some(keeper) = &mut self.keeper else { return };
-
-        let mut network = self.faults.network();
+    pub(super) fn update(&mut self, cluster: &Cluster<'_>, audience: &Audience) {
+        let mut network = cluster.faults.network();
         for (index, node) in (0..).zip(&mut network.nodes) {
-            let earlier = keeper.stored.as_ref().and_then(|stored| stored.nodes.get(index as usize)?.port);
-            node.port = self.backend.address(index).map(|address| address.port()).or(earlier);
+            let earlier = self.stored.as_ref().and_then(|stored| stored.nodes.get(index as usize)?.port);
+            node.port = cluster.backend.address(index).map(|address| address.port()).or(earlier);
         }
-        if keeper.stored.as_ref() == Some(&network) {
+        if self.stored.as_ref() == Some(&network) {
             return;
         }
 
-        match (keeper.store)(&network) {
+        match (self.store)(&network) {
             Ok(()) => {
-                keeper.stored = Some(network);
-                keeper.has_failed = false;
+                self.stored = Some(network);
+                self.has_failed = false;
             }
-            Err(_) if keeper.has_failed => {}
+            Err(_) if self.has_failed => {}
             Err(error) => {
-                keeper.has_failed = true;
+                self.has_failed = true;
                 let text = format!("the cluster's nodes and links aren't saved yet: {error}");
-                self.listener.control(now, RunEvent::Notice { text: text.clone() });
-                self.listener.control(now, RunEvent::Log { level: LogLevel::Warn, node: None, target: "store".to_owned(), text });
+                audience.publish(cluster.now(), RunEvent::Notice { text: text.clone() });
+                audience.publish(
+                    cluster.now(),
+                    RunEvent::Log { level: LogLevel::Warn, node: None, target: "store".to_owned(), text },
+                );
             }
         }
     }

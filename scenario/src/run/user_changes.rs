@@ -3,7 +3,8 @@
 //! The fault scheduler knows the manual faults and all lasting changes. [`UserChanges`] adds the payments and blocks that single nodes
 //! were asked for, from the dashboard or by RPC, and names the commands that a preset cannot express.
 
-use super::runner::ScenarioRunner;
+use super::cluster::Cluster;
+use super::runner::SavePreset;
 use crate::limits::MAX_MINED_BLOCKS;
 use crate::preset::{Fault, Plan, TimedFault, TimelineEntry};
 use crate::values::format_duration;
@@ -82,141 +83,135 @@ impl UserChanges {
     }
 }
 
-impl ScenarioRunner<'_> {
-    /// Notes a command that the user has sent to a node.
-    pub(super) fn note_command(&mut self, node: u32, command: &Command) {
-        self.story.on_command();
-        if let Err(what) = self.record_command(node, command) {
-            self.user_changes.omitted.insert(what);
-        }
-        self.store_network();
+/// Notes a command that the user has sent to a node.
+pub(super) fn note_command(cluster: &mut Cluster<'_>, node: u32, command: &Command) {
+    cluster.story.on_command();
+    if let Err(what) = record_command(cluster, node, command) {
+        cluster.user_changes.omitted.insert(what);
     }
+}
 
-    /// # Errors
-    /// What a preset cannot contain of the command, in words.
-    fn record_command(&mut self, node: u32, command: &Command) -> Result<(), &'static str> {
-        const PEERS: &str = "the commands to single peers";
-        let now = self.backend.elapsed();
+/// # Errors
+/// What a preset cannot contain of the command, in words.
+fn record_command(cluster: &mut Cluster<'_>, node: u32, command: &Command) -> Result<(), &'static str> {
+    const PEERS: &str = "the commands to single peers";
+    let now = cluster.backend.elapsed();
 
-        match *command {
-            Command::Transfer { to, amount, fee } => {
-                let to = self.owner(to).ok_or("the payments to accounts outside the cluster")?;
-                self.user_changes.add(now, Fault::Pay { amount, from: node, to, fee });
+    match *command {
+        Command::Transfer { to, amount, fee } => {
+            let to = owner(cluster, to).ok_or("the payments to accounts outside the cluster")?;
+            cluster.user_changes.add(now, Fault::Pay { amount, from: node, to, fee });
+        }
+        // The events of the payment tell which version counts.
+        Command::ReplaceTransfer { .. } => {}
+        Command::MineBlock => {
+            if !cluster.user_changes.extend_mining(node, now) {
+                cluster.user_changes.add(now, Fault::Mine { blocks: 1, node });
             }
-            // The events of the payment tell which version counts.
-            Command::ReplaceTransfer { .. } => {}
-            Command::MineBlock => {
-                if !self.user_changes.extend_mining(node, now) {
-                    self.user_changes.add(now, Fault::Mine { blocks: 1, node });
-                }
+        }
+        Command::Mine(mining) => {
+            let tries = mining.map_or(0, |mining| mining.tries_per_second);
+            if !cluster.faults.note_hash_rate(now, node, tries) {
+                return Err("the speed of a miner that has nearly all hash power");
             }
-            Command::Mine(mining) => {
-                let tries = mining.map_or(0, |mining| mining.tries_per_second);
-                if !self.faults.note_hash_rate(now, node, tries) {
-                    return Err("the speed of a miner that has nearly all hash power");
-                }
-            }
-            Command::Connect(_) | Command::ConnectHost(_) => {
-                let peer = self.addressed_node(command).ok_or(PEERS)?;
-                if !self.faults.note_link(now, node, peer) {
-                    return Err(PEERS);
-                }
-            }
-            Command::Forget(_) | Command::ForgetHost(_) => {
-                if let Some(peer) = self.addressed_node(command) {
-                    self.faults.forget_link(node, peer);
-                }
+        }
+        Command::Connect(_) | Command::ConnectHost(_) => {
+            let peer = addressed_node(cluster, command).ok_or(PEERS)?;
+            if !cluster.faults.note_link(now, node, peer) {
                 return Err(PEERS);
             }
-            Command::Publish { .. } | Command::Send { .. } | Command::Deliver { .. } => return Err("single messages"),
-            Command::PauseSync(_) => return Err("the pauses of a synchronization"),
-            _ => return Err(PEERS),
         }
-        Ok(())
-    }
-
-    /// The node of this run that listens at the address in a command.
-    fn addressed_node(&self, command: &Command) -> Option<u32> {
-        let address = match command {
-            Command::Connect(address) | Command::Forget(address) => canonical(*address),
-            Command::ConnectHost(HostPeer { host, port, .. }) | Command::ForgetHost(HostPeer { host, port, .. })
-                if host == "localhost" =>
-            {
-                SocketAddr::from((Ipv4Addr::LOCALHOST, *port))
+        Command::Forget(_) | Command::ForgetHost(_) => {
+            if let Some(peer) = addressed_node(cluster, command) {
+                cluster.faults.forget_link(node, peer);
             }
-            _ => return None,
+            return Err(PEERS);
+        }
+        Command::Publish { .. } | Command::Send { .. } | Command::Deliver { .. } => return Err("single messages"),
+        Command::PauseSync(_) => return Err("the pauses of a synchronization"),
+        _ => return Err(PEERS),
+    }
+    Ok(())
+}
+
+/// The node of this run that listens at the address in a command.
+fn addressed_node(cluster: &Cluster<'_>, command: &Command) -> Option<u32> {
+    let address = match command {
+        Command::Connect(address) | Command::Forget(address) => canonical(*address),
+        Command::ConnectHost(HostPeer { host, port, .. }) | Command::ForgetHost(HostPeer { host, port, .. })
+            if host == "localhost" =>
+        {
+            SocketAddr::from((Ipv4Addr::LOCALHOST, *port))
+        }
+        _ => return None,
+    };
+    (0..cluster.count).find(|node| cluster.backend.address(*node) == Some(address))
+}
+
+/// The node that has this account.
+fn owner(cluster: &Cluster<'_>, account: AccountId) -> Option<u32> {
+    (0..cluster.count).find(|node| cluster.backend.id(*node).is_some_and(|id| id.account() == account))
+}
+
+/// See [`ScenarioRunner::manual_changes`](super::ScenarioRunner::manual_changes).
+pub(super) fn timeline(cluster: &Cluster<'_>) -> Vec<TimelineEntry> {
+    let mut changes = [cluster.faults.undone_faults(), cluster.faults.manual_faults(), &cluster.user_changes.entries].concat();
+    changes.shared_sort_by_key(|entry| entry.at);
+    changes.dedup_by(|later, earlier| matches!(later.fault.kind, Fault::Connect { .. }) && later.fault == earlier.fault);
+    for (&(from, _), versions) in &cluster.user_changes.replaced {
+        let [Some(first), latest] = versions.map(|Transfer { to, amount, fee, .. }| {
+            owner(cluster, to).filter(|to| *to != from && amount > 0).map(|to| Fault::Pay { amount, from, to, fee })
+        }) else {
+            continue;
         };
-        (0..self.count).find(|node| self.backend.address(*node) == Some(address))
+        match (changes.iter().rposition(|entry| entry.fault.kind == first), latest) {
+            (Some(position), Some(latest)) => changes[position].fault.kind = latest,
+            (Some(position), None) => drop(changes.remove(position)),
+            (None, _) => {}
+        }
     }
+    changes
+}
 
-    /// The node that has this account.
-    fn owner(&self, account: AccountId) -> Option<u32> {
-        (0..self.count).find(|node| self.backend.id(*node).is_some_and(|id| id.account() == account))
+/// Saves the changes as a preset. Returns a message for the user.
+pub(super) fn save(cluster: &Cluster<'_>, save: &SavePreset) -> Result<String, String> {
+    let mut changes = timeline(cluster);
+    let unsaved_end = cluster.faults.has_undone_unscheduled.then_some("the early end of faults that have no fixed time");
+    let omitted = cluster.user_changes.omitted.iter().copied().chain(unsaved_end).collect::<Vec<_>>().join(", ");
+    if changes.is_empty() {
+        let reason = if omitted.is_empty() {
+            "there are no manual faults".to_owned()
+        } else {
+            format!("a preset cannot contain {omitted}")
+        };
+        return Err(format!("nothing to save: {reason}"));
     }
+    let idle = remove_idle_time(cluster, &mut changes);
+    let mut message = save(&changes);
+    if !idle.is_zero() {
+        message.push_str(&format!("; the changes begin {} earlier", format_duration(idle)));
+    }
+    Ok(if omitted.is_empty() { message } else { format!("{message}; without {omitted}") })
+}
 
-    /// Everything that the user has changed and a preset can express, in order of time.
-    ///
-    /// A payment is there once, as the version that counts, unless it was cancelled. A fault of the preset that the user has undone
-    /// is there with the duration that it had.
-    pub fn manual_changes(&self) -> Vec<TimelineEntry> {
-        let mut changes = [self.faults.undone_faults(), self.faults.manual_faults(), &self.user_changes.entries].concat();
-        changes.shared_sort_by_key(|entry| entry.at);
-        changes.dedup_by(|later, earlier| matches!(later.fault.kind, Fault::Connect { .. }) && later.fault == earlier.fault);
-        for (&(from, _), versions) in &self.user_changes.replaced {
-            let [Some(first), latest] = versions.map(|Transfer { to, amount, fee, .. }| {
-                self.owner(to).filter(|to| *to != from && amount > 0).map(|to| Fault::Pay { amount, from, to, fee })
-            }) else {
-                continue;
-            };
-            match (changes.iter().rposition(|entry| entry.fault.kind == first), latest) {
-                (Some(position), Some(latest)) => changes[position].fault.kind = latest,
-                (Some(position), None) => drop(changes.remove(position)),
-                (None, _) => {}
-            }
-        }
-        changes
+/// Moves the changes forward if nothing has happened for minutes before the first one. Returns by how much.
+///
+/// They stay behind all that the preset does by itself, because they may depend on it.
+fn remove_idle_time(cluster: &Cluster<'_>, changes: &mut [TimelineEntry]) -> Duration {
+    let is_undone = |entry: &TimelineEntry| cluster.faults.undone_faults().contains(entry);
+    let first = changes.iter().filter_map(|entry| if is_undone(entry) { entry.end() } else { Some(entry.at) }).min();
+    let story_end = cluster.story.scenes.last().map(|moment| moment.at).max(cluster.faults.last_triggered()).unwrap_or_default();
+    let idle = first.unwrap_or_default().saturating_sub(cluster.user_changes.script_end.max(story_end));
+    if idle <= MAX_IDLE {
+        return Duration::ZERO;
     }
-
-    /// Saves the changes as a preset. Returns a message for the user.
-    pub(super) fn save_preset(&self) -> Result<String, String> {
-        let mut changes = self.manual_changes();
-        let unsaved_end = self.faults.has_undone_unscheduled.then_some("the early end of faults that have no fixed time");
-        let omitted = self.user_changes.omitted.iter().copied().chain(unsaved_end).collect::<Vec<_>>().join(", ");
-        if changes.is_empty() {
-            let reason = if omitted.is_empty() {
-                "there are no manual faults".to_owned()
-            } else {
-                format!("a preset cannot contain {omitted}")
-            };
-            return Err(format!("nothing to save: {reason}"));
+    let removed = Duration::from_secs(idle.saturating_sub(SHORTENED_IDLE).as_secs());
+    for entry in changes {
+        if is_undone(entry) {
+            entry.fault.duration = entry.fault.duration.map(|duration| duration.saturating_sub(removed));
+        } else {
+            entry.at = entry.at.saturating_sub(removed);
         }
-        let idle = self.remove_idle_time(&mut changes);
-        let mut message = (self.save)(&changes);
-        if !idle.is_zero() {
-            message.push_str(&format!("; the changes begin {} earlier", format_duration(idle)));
-        }
-        Ok(if omitted.is_empty() { message } else { format!("{message}; without {omitted}") })
     }
-
-    /// Moves the changes forward if nothing has happened for minutes before the first one. Returns by how much.
-    ///
-    /// They stay behind all that the preset does by itself, because they may depend on it.
-    fn remove_idle_time(&self, changes: &mut [TimelineEntry]) -> Duration {
-        let is_undone = |entry: &TimelineEntry| self.faults.undone_faults().contains(entry);
-        let first = changes.iter().filter_map(|entry| if is_undone(entry) { entry.end() } else { Some(entry.at) }).min();
-        let story_end = self.story.scenes.last().map(|moment| moment.at).max(self.faults.last_triggered()).unwrap_or_default();
-        let idle = first.unwrap_or_default().saturating_sub(self.user_changes.script_end.max(story_end));
-        if idle <= MAX_IDLE {
-            return Duration::ZERO;
-        }
-        let removed = Duration::from_secs(idle.saturating_sub(SHORTENED_IDLE).as_secs());
-        for entry in changes {
-            if is_undone(entry) {
-                entry.fault.duration = entry.fault.duration.map(|duration| duration.saturating_sub(removed));
-            } else {
-                entry.at = entry.at.saturating_sub(removed);
-            }
-        }
-        removed
-    }
+    removed
 }

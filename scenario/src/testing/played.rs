@@ -1,9 +1,7 @@
 //! Snapshots with real data, from a simulation of a built-in preset.
 
 use crate::preset::{BUILT_IN, Plan, Preset};
-use crate::run::{
-    Backend, NodeFactory, Readers, RunListener, RunSettings, ScenarioRunner, SimulationBackend, supported_controls,
-};
+use crate::run::{Readers, RunListener, RunSettings, Scenario, supported_controls};
 use crate::state::model::Snapshot;
 use crate::state::{RunEvent, RunInfo, RunState};
 use crate::values::Speed;
@@ -24,19 +22,17 @@ impl RunListener for Audience {
 pub fn played(name: &str, until: Duration) -> Arc<Snapshot> {
     let (_, text) = BUILT_IN.iter().find(|(known, _)| *known == name).expect("a built-in preset");
     let preset = Preset::parse(name, text).expect("a valid preset");
-    let plan = Plan::new(&preset);
-    let mut backend = SimulationBackend::new(&NodeFactory::new(&preset, None));
-    let start = backend.start_time();
+    let scenario = Scenario::simulated(&preset);
+    let start = scenario.start_time();
 
-    let mut state = RunState::new(&RunInfo::new(&preset, plan.count, start, Speed::REAL));
+    let mut state = RunState::new(&RunInfo::new(&preset, Plan::new(&preset).count, start, Speed::REAL));
     state.base.controls = supported_controls(preset.engine, false);
     let audience = Arc::new(Audience(Mutex::new(state)));
     let for_events = Arc::clone(&audience);
     let sink: EventSink = Arc::new(move |event| lock(&for_events.0).observe(&event));
 
     let settings = RunSettings { readers: Readers { observers: true, ..Readers::default() }, ..RunSettings::default() };
-    let mut runner =
-        ScenarioRunner::new(&mut backend, &plan, settings, vec![sink], audience.clone(), Box::new(|_| String::new()));
+    let mut runner = scenario.settings(settings).sink(sink).listener(audience.clone()).into_runner();
     runner.start();
     runner.skip_to(until);
     while runner.is_skipping() {

@@ -5,7 +5,7 @@ use super::listener::ClusterListener;
 use super::open::OpenCluster;
 use super::plan::ClusterPlan;
 use super::site::Site;
-use super::verdict::RunResult;
+use super::verdict::EndedRun;
 use crate::error::CliError;
 use crate::output::write_stderr;
 use crate::rpc::{self, RpcServer};
@@ -17,7 +17,7 @@ use rumormill_scenario::preset::TimelineEntry;
 use rumormill_scenario::run::SavePreset;
 use rumormill_scenario::state::RunEvent;
 use rumormill_scenario::state::model::UserCommand;
-use rumormill_scenario::{Backend, CommandRequest, ScenarioRunner, Speed, save_preset, supported_controls};
+use rumormill_scenario::{Backend, CommandRequest, Scenario, Speed, save_preset, supported_controls};
 use std::sync::Arc;
 use std::sync::mpsc::{Receiver, Sender, channel};
 
@@ -63,27 +63,30 @@ impl RunningCluster {
     }
 
     /// Has the runner start the nodes, play the scenario and take commands, until the end or the shutdown.
-    pub(super) fn serve(&mut self, plan: &ClusterPlan<'_>, site: &Site, shutdown: &Shutdown) -> RunResult {
+    pub(super) fn serve(&mut self, plan: &ClusterPlan<'_>, site: &Site, shutdown: &Shutdown) -> EndedRun {
         site.forget_vacated_ports(&plan.preset);
 
-        let mut sinks = self.session.outputs.sinks();
-        sinks.extend(self.invitation.as_ref().map(Invitation::sink));
         let listener = Arc::new(ClusterListener::new(plan, Arc::clone(&self.session.outputs), shutdown));
-        let save = saver(plan, &self.session);
+        let mut scenario = Scenario::new(self.backend.as_mut(), &plan.scenario)
+            .settings(plan.run_settings.clone())
+            .listener(listener)
+            .on_save(saver(plan, &self.session));
+        for sink in self.session.outputs.sinks().into_iter().chain(self.invitation.as_ref().map(Invitation::sink)) {
+            scenario = scenario.sink(sink);
+        }
 
-        let mut runner =
-            ScenarioRunner::new(self.backend.as_mut(), &plan.scenario, plan.run_settings.clone(), sinks, listener, save);
+        let mut runner = scenario.into_runner();
         if let Some(directory) = site.directory.clone() {
             runner.keep_network(site.earlier_network(), move |network| {
                 directory.update(|description| description.network = Some(network.clone()))
             });
         }
 
-        let (outcome, checker, _) = runner.run(&self.commands, &shutdown.flag);
-        if outcome.has_verdict {
+        let result = runner.serve(&self.commands, &shutdown.flag);
+        if result.outcome.has_verdict {
             shutdown.trigger(Reason::TimeUp);
         }
-        RunResult { outcome, checker, length: self.backend.elapsed() }
+        EndedRun { result, length: self.backend.elapsed() }
     }
 
     /// Returns the closed server, by which `rumormill stop` still finds a process that is waiting for the reader of its output.

@@ -5,8 +5,7 @@ use super::plan::ClusterPlan;
 use crate::error::CliError;
 use crate::output::report;
 use crate::shutdown::{Reason, Shutdown};
-use rumormill_scenario::Outcome;
-use rumormill_scenario::measure::ExpectationChecker;
+use rumormill_scenario::RunResult;
 use rumormill_scenario::report::Report;
 use rumormill_scenario::state::model::Verdict;
 use std::process::ExitCode;
@@ -16,10 +15,8 @@ use std::time::Duration;
 /// Ctrl-C.
 pub(crate) const INTERRUPTED: u8 = 130;
 
-pub(super) struct RunResult {
-    pub outcome: Outcome,
-    /// Has the facts that were measured.
-    pub checker: ExpectationChecker,
+pub(super) struct EndedRun {
+    pub result: RunResult,
     /// How long the nodes ran. A dashboard stays open after the verdict.
     pub length: Duration,
 }
@@ -27,11 +24,12 @@ pub(super) struct RunResult {
 pub(super) fn report(
     settings: &ClusterSettings<'_>,
     plan: &ClusterPlan<'_>,
-    RunResult { outcome, checker, length }: &RunResult,
+    EndedRun { result, length }: &EndedRun,
     shutdown: &Shutdown,
 ) -> Result<ExitCode, CliError> {
     settings.protocols.check()?;
-    let facts = checker.facts();
+    let outcome = &result.outcome;
+    let facts = result.facts();
     let report = Report { preset: &plan.preset, plan: &plan.scenario, outcome, facts };
 
     report::print(plan.session.format, &report, *length, plan.session.record);

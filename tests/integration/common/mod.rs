@@ -5,7 +5,6 @@
 pub(crate) mod background;
 pub(crate) mod lab;
 pub(crate) mod released;
-pub(crate) mod run_preset;
 pub(crate) mod terminal;
 
 use serde_json::Value;

@@ -4,7 +4,6 @@ use super::check::{Player, check};
 use super::generate::generate;
 use super::scenario::Scenario;
 use super::shrink::shrink;
-use crate::common::run_preset::run_preset;
 use rumormill_scenario::preset::{Fault, TimedFault, TimelineEntry};
 use rumormill_scenario::{NodeFactory, Plan, Preset, Selection, SimulationBackend};
 use std::sync::Arc;
@@ -34,7 +33,7 @@ fn printed_preset_repeats_the_scenario() {
     let preset = Preset::parse("printed", &scenario.to_preset().to_toml()).unwrap_or_else(|error| panic!("{error}"));
     let mut backend = SimulationBackend::new(&NodeFactory::new(&preset, None));
     let plan = Plan::new(&preset);
-    let (outcome, _) = run_preset(&mut backend, &plan, plan.duration.unwrap(), Vec::new());
+    let outcome = rumormill_scenario::Scenario::new(&mut backend, &plan).duration(plan.duration.unwrap()).run().outcome;
     let mut player = Player::new(&scenario, Arc::new(|_| {}));
     player.run_until(outcome.elapsed);
     assert_eq!(Some(player.simulation().trace_hash()), outcome.trace_hash);

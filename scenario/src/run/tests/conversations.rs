@@ -10,14 +10,7 @@ fn play(text: &str, is_inspectable: bool, commands: &[UserCommand]) -> (Simulati
     let settings = RunSettings { is_inspectable, ..RunSettings::default() };
     let listener = Arc::new(RecordingListener::default());
 
-    let mut runner = ScenarioRunner::new(
-        &mut backend,
-        &Plan::new(&preset),
-        settings,
-        Vec::new(),
-        listener.clone(),
-        Box::new(|_| String::new()),
-    );
+    let mut runner = Scenario::new(&mut backend, &Plan::new(&preset)).settings(settings).listener(listener.clone()).into_runner();
     runner.start();
     for (second, commands) in [(5, commands), (10, &[])] {
         runner.skip_to(Duration::from_secs(second));

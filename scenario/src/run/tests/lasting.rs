@@ -36,8 +36,7 @@ fn act(earlier: Option<SavedNetwork>, act: impl FnOnce(&mut ScenarioRunner<'_>))
     let (sender, events) = channel();
     let sink: EventSink = Arc::new(move |event| drop(sender.send(event)));
     let settings = RunSettings { duration: None, speed: Speed::FULL, ..RunSettings::default() };
-    let save: SavePreset = Box::new(|_| String::new());
-    let mut runner = ScenarioRunner::new(&mut backend, &Plan::new(&preset), settings, vec![sink], Arc::new(()), save);
+    let mut runner = Scenario::new(&mut backend, &Plan::new(&preset)).settings(settings).sink(sink).into_runner();
     let (store, networks) = channel();
     runner.keep_network(earlier, move |network| store.send(network.clone()).map_err(|error| error.to_string()));
 
@@ -93,7 +92,7 @@ fn connection_on_request_is_a_link_until_it_is_forgotten() {
         connect(runner);
         wait_until(runner, 1);
         runner.handle_command(UserCommand::Forget { node: 0, address: "n2".into() }.into());
-        send(runner, 1, Command::Forget(runner.backend.address(3).unwrap()));
+        send(runner, 1, Command::Forget(runner.cluster.backend.address(3).unwrap()));
     });
     assert_eq!(forgotten.added_links(), []);
 }
@@ -101,7 +100,7 @@ fn connection_on_request_is_a_link_until_it_is_forgotten() {
 #[test]
 fn removed_link_comes_back_only_as_it_is_made_again() {
     let remains = act(None, |runner| {
-        send(runner, 0, Command::Connect(runner.backend.address(2).unwrap()));
+        send(runner, 0, Command::Connect(runner.cluster.backend.address(2).unwrap()));
         wait_until(runner, 1);
         inject(runner, Fault::Unlink { from: 0, to: 2 });
         inject(runner, Fault::Connect { from: 2, to: 0 });

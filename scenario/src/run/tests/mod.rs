@@ -126,8 +126,9 @@ pub(crate) fn run(backend: &mut dyn Backend, plan: &Plan, speed: Speed, commands
         sender.send(command).unwrap();
     }
     let save: SavePreset = Box::new(|_| "saved".to_owned());
-    let runner = ScenarioRunner::new(backend, plan, settings, vec![sink], observer.clone(), save);
-    let (outcome, checker, faults) = runner.run(&receiver, &AtomicBool::new(false));
+    let runner =
+        Scenario::new(backend, plan).settings(settings).sink(sink).listener(observer.clone()).on_save(save).into_runner();
+    let RunResult { outcome, checker, faults } = runner.serve(&receiver, &AtomicBool::new(false));
     backend.stop();
     let events = std::mem::take(&mut *events.lock().unwrap());
     Run { outcome, checker, faults, events, observer }
@@ -172,8 +173,7 @@ fn events_that_nobody_reads_are_counted_as_if_somebody_did() {
     let preset = Preset { seed: 7, ..Preset::parse("small", &text).unwrap() };
     let (plan, mut backend) = (Plan::new(&preset), SimulationBackend::new(&NodeFactory::new(&preset, None)));
     let settings = RunSettings { duration: plan.duration, ..RunSettings::default() };
-    let runner = ScenarioRunner::new(&mut backend, &plan, settings, Vec::new(), Arc::new(()), Box::new(|_| String::new()));
-    let (outcome, checker, _) = runner.run(&channel::<UserCommand>().1, &AtomicBool::new(false));
+    let RunResult { outcome, checker, .. } = Scenario::new(&mut backend, &plan).settings(settings).run();
     assert_eq!((outcome.trace_hash, &outcome.lines), (read.outcome.trace_hash, &read.outcome.lines));
     let (facts, expected) = (checker.facts(), read.checker.facts());
     assert_eq!(facts.event_counts(), expected.event_counts());
@@ -198,13 +198,12 @@ fn turn_that_ends_at_the_time_of_a_fault_has_applied_it() {
             }
         });
         let settings = RunSettings { duration: plan.duration, ..RunSettings::default() };
-        let mut runner =
-            ScenarioRunner::new(&mut backend, &plan, settings, vec![slow], Arc::new(()), Box::new(|_| String::new()));
+        let mut runner = Scenario::new(&mut backend, &plan).settings(settings).sink(slow).into_runner();
         runner.start();
-        while runner.now().since(start) < moment {
+        while runner.cluster.now().since(start) < moment {
             runner.turn();
         }
-        assert!(runner.faults.has_scripted_faults(), "seed {seed}");
+        assert!(runner.cluster.faults.has_scripted_faults(), "seed {seed}");
     }
 }
 
@@ -260,11 +259,9 @@ fn traffic_continues_after_the_verdict() {
     };
     // On the dashboard, a run continues after its verdict.
     let settings = RunSettings { duration: plan.duration, end_after_verdict: false, ..RunSettings::default() };
-    let (_sender, commands) = channel::<UserCommand>();
     let observer = Arc::<RecordingListener>::default();
-    let save: SavePreset = Box::new(|_| String::new());
-    let runner = ScenarioRunner::new(&mut backend, &plan, settings, vec![sink], observer, save);
-    let (outcome, ..) = runner.run(&commands, &shutdown);
+    let RunResult { outcome, .. } =
+        Scenario::new(&mut backend, &plan).settings(settings).sink(sink).listener(observer).run_until(&shutdown);
     assert!(outcome.has_verdict);
     let late = submitted.lock().unwrap().iter().filter(|at| **at > Duration::from_secs(15)).count();
     assert!((50..100).contains(&late), "{late} transfers in 15 s, at 5 per second");
@@ -633,4 +630,19 @@ fn what_is_published_of_a_timeline_grows_no_faster_than_the_timeline() {
         simulate(&text, 7, Speed::FULL, Vec::new()).observer.controls.lock().unwrap().iter().map(lines).sum::<usize>()
     };
     assert!(published(1_000) < 11 * published(100));
+}
+
+#[test]
+fn released_constructor_gives_the_same_run_as_a_scenario() {
+    let preset = Preset::parse("small", SMALL).unwrap();
+    let plan = Plan::new(&preset);
+    let mut backend = SimulationBackend::new(&NodeFactory::new(&preset, None));
+    let settings = RunSettings { duration: plan.duration, ..RunSettings::default() };
+    let runner = ScenarioRunner::new(&mut backend, &plan, settings, Vec::new(), Arc::new(()), Box::new(|_| String::new()));
+    let (outcome, ..) = runner.run(&channel::<UserCommand>().1, &AtomicBool::new(false));
+
+    let result = Scenario::simulated(&preset).run();
+    assert!(result.outcome.has_verdict);
+    assert_eq!(result.outcome.trace_hash, outcome.trace_hash);
+    assert_eq!(result.outcome.lines, outcome.lines);
 }

@@ -94,8 +94,6 @@ fn statistics_do_not_fill_the_log_of_a_large_simulation() {
     let readers = Readers { lines: true, ..Readers::default() };
     let settings = RunSettings { duration: Some(Duration::from_secs(1_000)), readers, ..RunSettings::default() };
     let mut backend = SimulationBackend::new(&NodeFactory::new(&preset, None));
-    let runner =
-        ScenarioRunner::new(&mut backend, &Plan::new(&preset), settings, vec![sink], Arc::new(()), Box::new(|_| String::new()));
-    runner.run(&channel::<UserCommand>().1, &AtomicBool::new(false));
+    Scenario::new(&mut backend, &Plan::new(&preset)).settings(settings).sink(sink).run();
     assert_eq!(*lines.lock().unwrap(), 2_000);
 }

@@ -103,9 +103,7 @@ fn lose_payments(observers: bool) -> ExpectationChecker {
     let mut backend = SimulationBackend::new(&NodeFactory::new(&preset, None));
     let readers = crate::run::Readers { observers, ..Default::default() };
     let settings = RunSettings { duration: plan.duration, readers, ..RunSettings::default() };
-    let runner = ScenarioRunner::new(&mut backend, &plan, settings, Vec::new(), Arc::new(()), Box::new(|_| String::new()));
-    let (_sender, commands) = channel::<UserCommand>();
-    runner.run(&commands, &AtomicBool::new(false)).1
+    Scenario::new(&mut backend, &plan).settings(settings).run().checker
 }
 
 #[test]

@@ -17,7 +17,12 @@ fn saved(keys: &str, act: impl FnOnce(&mut ScenarioRunner<'_>)) -> (Vec<String>,
         format!("saved{remark}")
     });
     let settings = RunSettings { duration: None, speed: Speed::FULL, ..RunSettings::default() };
-    let mut runner = ScenarioRunner::new(&mut backend, &plan, settings, vec![Arc::new(drop)], listener.clone(), save);
+    let mut runner = Scenario::new(&mut backend, &plan)
+        .settings(settings)
+        .sink(Arc::new(drop))
+        .listener(listener.clone())
+        .on_save(save)
+        .into_runner();
     runner.start();
     act(&mut runner);
     runner.handle_command(UserCommand::SavePreset.into());
@@ -26,7 +31,7 @@ fn saved(keys: &str, act: impl FnOnce(&mut ScenarioRunner<'_>)) -> (Vec<String>,
 }
 
 pub(super) fn wait_until(runner: &mut ScenarioRunner<'_>, seconds: u64) {
-    while runner.backend.elapsed() < Duration::from_secs(seconds) {
+    while runner.cluster.backend.elapsed() < Duration::from_secs(seconds) {
         runner.turn();
     }
 }
@@ -38,7 +43,7 @@ fn pay(runner: &mut ScenarioRunner<'_>, to: u32, amount: u64) {
 
 /// Sends a command as the RPC server does.
 pub(super) fn send(runner: &mut ScenarioRunner<'_>, node: u32, command: Command) {
-    runner.backend.control(node, NodeAction::Command(command.clone())).unwrap();
+    runner.cluster.backend.control(node, NodeAction::Command(command.clone())).unwrap();
     runner.handle_command(CommandRequest::sent_to(node, command));
 }
 

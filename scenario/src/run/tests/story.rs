@@ -30,9 +30,8 @@ fn story_is_told_and_pauses_only_where_somebody_can_continue() {
         let settings = RunSettings { duration: plan.duration, pauses, ..RunSettings::default() };
         let (sender, commands) = channel();
         let observer = Arc::new(Continuing { recording: RecordingListener::default(), sender: Mutex::new(sender) });
-        let save: SavePreset = Box::new(|_| String::new());
-        let runner = ScenarioRunner::new(&mut backend, &plan, settings, Vec::new(), observer.clone(), save);
-        let (outcome, ..) = runner.run(&commands, &AtomicBool::new(false));
+        let runner = Scenario::new(&mut backend, &plan).settings(settings).listener(observer.clone()).into_runner();
+        let RunResult { outcome, .. } = runner.serve(&commands, &AtomicBool::new(false));
         // The story changes nothing in the network.
         assert_eq!(outcome.trace_hash, simulate(SMALL, 7, Speed::FULL, Vec::new()).outcome.trace_hash);
         let controls = observer.recording.controls.lock().unwrap();
@@ -139,15 +138,14 @@ fn run_skips_past_pauses_to_an_exact_moment_and_takes_the_speed_of_its_story() {
     for (story_sets_speed, speed) in [(true, Speed::new(1)), (false, Speed::REAL)] {
         let mut backend = SimulationBackend::new(&NodeFactory::new(&preset, None));
         let settings = RunSettings { pauses: true, speed: Speed::REAL, story_sets_speed, ..RunSettings::default() };
-        let save = Box::new(|_: &[_]| String::new());
-        let mut runner = ScenarioRunner::new(&mut backend, &Plan::new(&preset), settings, Vec::new(), Arc::new(()), save);
+        let mut runner = Scenario::new(&mut backend, &Plan::new(&preset)).settings(settings).into_runner();
         let moment = Duration::from_micros(7_123_456);
         runner.start();
         runner.skip_to(moment);
-        while !runner.pace.is_paused {
+        while !runner.presenter.pace.is_paused {
             runner.turn();
         }
-        assert_eq!((runner.backend.elapsed(), runner.pace.speed, runner.is_skipping()), (moment, speed, false));
+        assert_eq!((runner.cluster.backend.elapsed(), runner.presenter.pace.speed, runner.is_skipping()), (moment, speed, false));
     }
 }
 
@@ -187,23 +185,16 @@ fn failure_pauses_the_run_once_and_at_its_moment() {
     let mut backend = SimulationBackend::new(&NodeFactory::new(&preset, None));
     let settings = RunSettings { pauses: true, end_after_verdict: false, ..RunSettings::default() };
     let listener = Arc::new(RecordingListener::default());
-    let mut runner = ScenarioRunner::new(
-        &mut backend,
-        &Plan::new(&preset),
-        settings,
-        Vec::new(),
-        listener.clone(),
-        Box::new(|_| String::new()),
-    );
+    let mut runner = Scenario::new(&mut backend, &Plan::new(&preset)).settings(settings).listener(listener.clone()).into_runner();
     runner.start();
     let run_until = |runner: &mut ScenarioRunner<'_>, seconds| {
-        while !runner.pace.is_paused && runner.backend.elapsed().as_secs() < seconds {
+        while !runner.presenter.pace.is_paused && runner.cluster.backend.elapsed().as_secs() < seconds {
             runner.turn();
         }
-        runner.backend.elapsed().as_millis()
+        runner.cluster.backend.elapsed().as_millis()
     };
     assert_eq!(run_until(&mut runner, 10), 3_100);
-    runner.set_pace(Speed::FULL, false);
+    runner.handle_command(UserCommand::TogglePause.into());
     assert!(run_until(&mut runner, 10) >= 10_000);
     assert_eq!(listener.controls.lock().unwrap().iter().filter(|control| matches!(control, RunEvent::Failure { .. })).count(), 1);
 }

@@ -13,7 +13,7 @@ use rumormill_node::proto::{Command, Counters, EventSink, NodeBehavior, Protocol
 use rumormill_scenario::preset::{EngineKind, StagePanel};
 use rumormill_scenario::state::{Record, RunEvent};
 use rumormill_scenario::{
-    Backend, NodeAction, NodeFactory, NodePlan, Plan, Readers, RunListener, RunSettings, ScenarioRunner, SimulationBackend,
+    Backend, NodeAction, NodeFactory, NodePlan, Plan, Readers, RunListener, RunSettings, SimulationBackend,
 };
 use std::net::SocketAddr;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -93,8 +93,11 @@ pub(super) fn examine(scenario: &Scenario) -> Findings {
     let sink: EventSink = Arc::new(move |event| for_events.0.lock().unwrap().push(Record::Event(event)));
     let readers = Readers { observers: true, ..Readers::default() };
     let settings = RunSettings { readers, is_inspectable: true, ..RunSettings::default() };
-    let mut runner =
-        ScenarioRunner::new(&mut oracle, &Plan::new(&preset), settings, vec![sink], inbox, Box::new(|_| String::new()));
+    let mut runner = rumormill_scenario::Scenario::new(&mut oracle, &Plan::new(&preset))
+        .settings(settings)
+        .sink(sink)
+        .listener(inbox)
+        .into_runner();
     runner.start();
     while !is_over.load(Ordering::Relaxed) {
         runner.turn();

@@ -1,0 +1,87 @@
+//! Tells those who follow a run what the events of its nodes don't.
+
+use super::cluster::Cluster;
+use super::failures::Failures;
+use super::judge::Judge;
+use super::listener::RunListener;
+use crate::state::RunEvent;
+use crate::state::model::RunFailure;
+use rumormill_node::proto::Time;
+use std::sync::Arc;
+use std::time::Duration;
+use web_time::Instant;
+
+/// Entries of a long timeline that are published with each fault: a screenful before the present and one after it.
+const TIMELINE_EXCERPT: usize = 60;
+/// Real time between progress messages without a dashboard.
+const PROGRESS_INTERVAL: Duration = Duration::from_secs(2);
+
+pub(super) struct Audience {
+    pub listener: Arc<dyn RunListener>,
+    /// Follows the run on behalf of its report.
+    pub failures: Failures,
+    last_progress: Instant,
+}
+
+impl Audience {
+    pub(super) fn new(listener: Arc<dyn RunListener>, failures: Failures) -> Self {
+        Self { listener, failures, last_progress: Instant::now() }
+    }
+
+    /// Whether anybody can see the stage and the expectations, now or in a replay.
+    pub(super) fn follows_state(&self) -> bool {
+        self.listener.follows_expectations()
+    }
+
+    pub(super) fn publish(&self, at: Time, control: RunEvent) {
+        self.failures.apply(at, &control);
+        self.listener.control(at, control);
+    }
+
+    pub(super) fn publish_failure(&mut self, at: Time, failure: RunFailure) {
+        self.publish(at, RunEvent::Failure { failure: failure.clone() });
+        self.failures.add(failure, at);
+    }
+
+    pub(super) fn publish_expectations(&self, cluster: &Cluster<'_>, judge: &Judge) {
+        if self.follows_state() {
+            self.publish(cluster.now(), RunEvent::Expectations { lines: judge.expectations(&cluster.checker) });
+        }
+    }
+
+    /// The run is behind its own clock by `lag`.
+    pub(super) fn publish_progress(&mut self, cluster: &Cluster<'_>, judge: &Judge, lag: Duration) {
+        self.listener.set_time(cluster.now(), lag);
+        if self.last_progress.elapsed() >= PROGRESS_INTERVAL {
+            self.last_progress = Instant::now();
+            self.listener.progress(&judge.outcome_so_far(cluster), judge.planned_end());
+        }
+    }
+
+    pub(super) fn publish_faults(&self, cluster: &mut Cluster<'_>) {
+        self.publish_faults_with(cluster, TIMELINE_EXCERPT);
+    }
+
+    pub(super) fn publish_whole_timeline(&self, cluster: &mut Cluster<'_>) {
+        self.publish_faults_with(cluster, usize::MAX);
+    }
+
+    /// Publishes the faults and links, with an excerpt of this many entries of the timeline.
+    fn publish_faults_with(&self, cluster: &mut Cluster<'_>, entries: usize) {
+        if !self.listener.follows_faults() {
+            return;
+        }
+        let now = cluster.now();
+        let has_changed_links = std::mem::take(&mut cluster.faults.has_changed_links);
+        let faults = &cluster.faults;
+
+        self.publish(now, RunEvent::Faults { faults: faults.faults() });
+        if has_changed_links {
+            self.publish(now, RunEvent::Cuts { pairs: faults.cut_links().into_iter().collect() });
+        }
+        self.publish(now, RunEvent::Timeline { lines: faults.timeline_excerpt(cluster.elapsed(), entries) });
+        if has_changed_links {
+            self.publish(now, RunEvent::Links { links: faults.link_lines() });
+        }
+    }
+}

@@ -1,0 +1,156 @@
+//! Carries out what the fault scheduler and the story decide, and tells the checker and the audience of it.
+
+use super::backend::{Action, NodeAction};
+use super::faults::FaultScheduler;
+use super::runner::ScenarioRunner;
+use crate::state::{Happening, RunEvent};
+use crate::values::format;
+use rumormill_node::proto::{Command, Counters, Time};
+use std::time::Duration;
+
+impl ScenarioRunner<'_> {
+    /// Plays the entries of the story that occur now, with the faults that they trigger.
+    pub(super) fn tell_story(&mut self, now: Duration) {
+        if self.judge.is_overtime(now) {
+            self.cluster.story.on_overtime(now);
+        }
+
+        loop {
+            self.presenter.show_scenes(&mut self.cluster, now);
+            let (story, run) = self.cluster.story_at(now);
+            let Some(mut cue) = story.next(run) else { return };
+
+            if let Some(fault) = cue.fault.take() {
+                self.cluster.faults.trigger(now, fault);
+                self.apply_scheduled();
+            }
+            let (story, run) = self.cluster.story_at(now);
+            story.play(cue, run);
+        }
+    }
+
+    /// Performs and reports what the fault scheduler has begun or ended by itself.
+    pub(super) fn apply_scheduled(&mut self) {
+        // A fault comes before its effects, and is listed even if it has none.
+        let mut messages = std::mem::take(&mut self.cluster.faults.messages);
+        for message in &messages {
+            self.publish(RunEvent::fault(message.clone()));
+        }
+
+        self.apply_actions();
+        if let Some(text) = messages.pop() {
+            self.publish(RunEvent::Notice { text });
+            self.presenter.audience.publish_faults(&mut self.cluster);
+        }
+    }
+
+    /// Changes the active faults at the user's command.
+    pub(super) fn change_faults(
+        &mut self,
+        change: impl FnOnce(&mut FaultScheduler) -> Result<String, String>,
+    ) -> Result<String, String> {
+        let result = change(&mut self.cluster.faults);
+        if let Ok(message) = &result {
+            self.publish(RunEvent::fault(message.clone()));
+        }
+
+        self.apply_actions();
+        if result.is_ok() {
+            self.presenter.audience.publish_faults(&mut self.cluster);
+        }
+        result
+    }
+
+    fn apply_actions(&mut self) {
+        let actions = std::mem::take(&mut self.cluster.faults.actions);
+        // Earlier events belong to the time before the actions.
+        self.cluster.process_events();
+        let now = self.cluster.now();
+
+        for action in &actions {
+            if let Action::Control(node, NodeAction::Kill) = action {
+                // Nobody can read them later.
+                self.cluster.backend.read(*node, Counters::Traffic);
+            }
+        }
+        for action in &actions {
+            self.apply(action, now);
+        }
+        self.cluster.process_events();
+
+        if actions.iter().any(Action::changes_network) {
+            let elapsed = self.cluster.elapsed();
+            self.cluster.checker.set_groups(elapsed, self.cluster.faults.groups());
+            self.store_network();
+        }
+    }
+
+    fn apply(&mut self, action: &Action, now: Time) {
+        let cluster = &mut self.cluster;
+        let audience = &self.presenter.audience;
+        if let Action::Control(node, NodeAction::Start) = *action {
+            self.presenter.conversations.prepare_capture(cluster, node);
+        }
+
+        let result = cluster.backend.apply(action);
+        match *action {
+            Action::Control(node, NodeAction::Start) => {
+                cluster.checker.expect_node(node);
+                if let Err(reason) = result {
+                    audience.publish(now, RunEvent::Down { node, reason });
+                }
+            }
+            Action::Control(node, NodeAction::Kill) => {
+                cluster.process_events();
+                cluster.checker.on_node_down(cluster.elapsed(), node);
+                audience.publish(now, RunEvent::Down { node, reason: cluster.faults.kill_reason(node) });
+            }
+            Action::Control(node, NodeAction::Pause(paused)) => audience.publish(now, RunEvent::Paused { node, paused }),
+            Action::AddNode => {
+                cluster.count += 1;
+                cluster.checker.add_node();
+            }
+            Action::Removed(node) => audience.publish(now, RunEvent::Removed { node }),
+            Action::Transfer(ref payment) => cluster.checker.on_transfer_due(cluster.faults.is_running(payment.from)),
+            Action::Control(node, NodeAction::Command(Command::Publish { .. })) => {
+                cluster.checker.on_message_due(cluster.faults.is_running(node));
+            }
+            _ => {}
+        }
+    }
+
+    /// Reports the nodes that have ended without a fault.
+    pub(super) fn notice_crashes(&mut self) {
+        for (node, reason) in self.cluster.backend.take_failed() {
+            self.cluster.process_events();
+            self.cluster.checker.on_node_down(self.cluster.elapsed(), node);
+            // The other nodes' agreement does not make up for the missing one.
+            self.cluster.checker.expect_node(node);
+            self.publish(RunEvent::Down { node, reason });
+        }
+    }
+
+    /// Goes on after the machine has slept, or the process was suspended. Call it between reading the clock and acting on it.
+    ///
+    /// The timeline catches up, which leaves the network as the preset has it at that time. Traffic and random faults have a rate
+    /// instead, and catching up would deliver hours of them at once.
+    pub(super) fn skip_absences(&mut self) {
+        for incident in self.cluster.backend.take_absences() {
+            let Some((from, until)) = incident.absence() else { continue };
+            let length = until.since(from);
+            self.cluster.faults.skip_recurring(until.since(self.cluster.backend.start_time()));
+            self.cluster.story.on_absence(length);
+
+            for node in (0..self.cluster.count).filter(|node| self.cluster.faults.is_running(*node)) {
+                self.publish(RunEvent::Incidents { node, incidents: vec![incident.clone()] });
+            }
+
+            let text = match incident.what {
+                Happening::Slept { .. } => format!("the cluster slept for {}, or its clock jumped", format::duration(length)),
+                _ => format!("the cluster was frozen for {}", format::duration(length)),
+            };
+            self.publish(RunEvent::fault(text.clone()));
+            self.publish(RunEvent::Notice { text });
+        }
+    }
+}

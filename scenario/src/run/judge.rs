@@ -1,0 +1,212 @@
+//! Decides when a run gets its verdict, and whether it goes on afterwards.
+//!
+//! A run is *running* until its planned end. If its nodes don't agree by then, it's *settling* for a grace period, in which no new
+//! traffic or faults begin. After that it's *decided*. The failure of a protocol decides it at any time, even for a second time.
+
+use super::cluster::Cluster;
+use super::settings::RunSettings;
+use crate::limits::AGREEMENT_GRACE;
+use crate::measure::{ExpectationChecker, Outcome};
+use crate::preset::Plan;
+use crate::state::model::{ExpectationLine, FailureKind, RunFailure, Verdict};
+use std::time::Duration;
+
+/// By how much a run is extended at a time while it's settling.
+const EXTENSION: Duration = Duration::from_millis(100);
+
+pub(super) struct Judge {
+    phase: Phase,
+    /// `None`: the expectations are never evaluated.
+    planned_end: Option<Duration>,
+    after_verdict: AfterVerdict,
+    /// After an error in a protocol, the nodes only seem to run. That's of use only on a dashboard, which says why.
+    ends_on_error: bool,
+    grading: Grading,
+    /// The height that nodes need for their agreement to count.
+    min_height: u64,
+}
+
+enum Phase {
+    Running,
+    Settling { next_check: Duration, deadline: Duration },
+    Decided { outcome: Outcome, protocol_failures: usize },
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum AfterVerdict {
+    End,
+    KeepIfFailed,
+    GoOn,
+}
+
+impl AfterVerdict {
+    pub(super) const fn of(settings: &RunSettings) -> Self {
+        match settings {
+            RunSettings { end_after_verdict: false, .. } => Self::GoOn,
+            RunSettings { keep_if_failed: true, .. } => Self::KeepIfFailed,
+            _ => Self::End,
+        }
+    }
+}
+
+/// A preset promises nothing about a run that the user has changed.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Grading {
+    Always,
+    UntilChanged,
+    Waived,
+}
+
+impl Judge {
+    pub(super) fn new(plan: &Plan, settings: &RunSettings) -> Self {
+        Self {
+            phase: Phase::Running,
+            planned_end: settings.duration,
+            after_verdict: AfterVerdict::of(settings),
+            ends_on_error: !settings.pauses,
+            grading: if settings.allows_play { Grading::UntilChanged } else { Grading::Always },
+            min_height: u64::from(plan.mines),
+        }
+    }
+
+    pub(super) const fn planned_end(&self) -> Option<Duration> {
+        self.planned_end
+    }
+
+    /// When the run may be ready for its verdict.
+    pub(super) const fn next_due(&self) -> Option<Duration> {
+        match self.phase {
+            Phase::Running => self.planned_end,
+            Phase::Settling { next_check, .. } => Some(next_check),
+            Phase::Decided { .. } => None,
+        }
+    }
+
+    /// Returns whether the run has reached its end. Extends it instead if a little more time may let the nodes agree.
+    pub(super) fn reach_end(&mut self, cluster: &mut Cluster<'_>, now: Duration) -> bool {
+        let Some(end) = self.next_due().filter(|end| *end <= now) else { return false };
+        cluster.faults.begin_grace_period();
+
+        let deadline = match self.phase {
+            Phase::Settling { deadline, .. } => deadline,
+            // The run waits while a node starts, so on a busy machine it can get here long after its planned end.
+            _ => end.max(cluster.elapsed()).saturating_add(AGREEMENT_GRACE),
+        };
+        if end >= deadline || self.is_settled(&cluster.checker, now) {
+            return true;
+        }
+
+        self.phase = Phase::Settling { next_check: end + EXTENSION, deadline };
+        false
+    }
+
+    fn is_settled(&self, checker: &ExpectationChecker, now: Duration) -> bool {
+        checker.is_settled() && (checker.can_decide_all(now) || checker.facts().tips().is_agreed_at(self.min_height))
+    }
+
+    /// Whether a protocol has a failure that the outcome doesn't have yet.
+    pub(super) fn has_new_failure(&self, checker: &ExpectationChecker) -> bool {
+        let known = match self.phase {
+            Phase::Decided { protocol_failures, .. } => protocol_failures,
+            _ => 0,
+        };
+        checker.facts().verdicts.failures().count() > known
+    }
+
+    /// Gives the verdict. If a protocol has failed, the expectations that are open stay so.
+    pub(super) fn decide(&mut self, cluster: &mut Cluster<'_>, now: Duration) {
+        if !self.has_new_failure(&cluster.checker) {
+            cluster.checker.finish(now);
+        }
+
+        let verdicts = &cluster.checker.facts().verdicts;
+        if self.ends_on_error && verdicts.error().is_some() {
+            self.after_verdict = AfterVerdict::End;
+        }
+        let outcome = Outcome { has_verdict: !self.is_waived(), ..self.outcome_so_far(cluster) };
+        self.phase = Phase::Decided { outcome, protocol_failures: verdicts.failures().count() };
+
+        if !self.is_over() {
+            cluster.faults.end_grace_period(now);
+        }
+    }
+
+    pub(super) const fn outcome(&self) -> Option<&Outcome> {
+        match &self.phase {
+            Phase::Decided { outcome, .. } => Some(outcome),
+            _ => None,
+        }
+    }
+
+    /// The outcome, unless a change by the user or a later failure has voided it.
+    pub(super) fn valid_outcome(&self, checker: &ExpectationChecker) -> Option<&Outcome> {
+        if self.is_waived() || self.has_new_failure(checker) {
+            return None;
+        }
+        self.outcome()
+    }
+
+    /// The outcome of a run that goes on only because it has failed.
+    pub(super) fn kept_outcome(&self) -> Option<&Outcome> {
+        self.outcome().filter(|outcome| self.after_verdict == AfterVerdict::KeepIfFailed && outcome.has_failed())
+    }
+
+    pub(super) fn is_over(&self) -> bool {
+        self.outcome().is_some() && self.after_verdict != AfterVerdict::GoOn && self.kept_outcome().is_none()
+    }
+
+    /// Whether the run goes on after both its verdict and its planned end.
+    pub(super) fn is_overtime(&self, now: Duration) -> bool {
+        self.outcome().is_some() && !self.is_over() && self.planned_end.is_some_and(|end| now > end)
+    }
+
+    pub(super) fn on_user_change(&mut self) {
+        if self.grading == Grading::UntilChanged {
+            self.grading = Grading::Waived;
+        }
+    }
+
+    /// Whether the run gets no verdict, because the user has changed it.
+    pub(super) fn is_waived(&self) -> bool {
+        self.grading == Grading::Waived
+    }
+
+    /// The state of the run now, without a verdict.
+    pub(super) fn outcome_so_far(&self, cluster: &Cluster<'_>) -> Outcome {
+        let checker = &cluster.checker;
+        Outcome {
+            elapsed: cluster.elapsed(),
+            has_verdict: false,
+            lines: self.expectations(checker),
+            decided: checker.decided().chain(checker.protocol_lines().map(|(_, at)| at)).collect(),
+            tips: checker.facts().tips(),
+            min_height: self.min_height,
+            trace_hash: cluster.backend.trace_hash(),
+        }
+    }
+
+    pub(super) fn expectations(&self, checker: &ExpectationChecker) -> Vec<ExpectationLine> {
+        let mut lines = checker.lines();
+        for line in &mut lines {
+            if self.is_waived() && line.verdict == Verdict::Missed {
+                line.verdict = Verdict::Ungraded;
+            }
+        }
+
+        // The faults of a user are no excuse for these.
+        lines.extend(checker.protocol_lines().map(|(line, _)| line));
+        lines
+    }
+
+    /// All failures so far that count against the run.
+    pub(super) fn failures(&self, checker: &ExpectationChecker) -> Vec<RunFailure> {
+        if let Some(outcome) = self.outcome()
+            && outcome.has_failed()
+            && checker.failure_count() == 0
+        {
+            let summary = "the nodes do not agree".to_owned();
+            return vec![RunFailure::new(outcome.elapsed, FailureKind::Disagreement, summary, outcome.tips.to_string())];
+        }
+        checker.failures().filter(|failure| failure.is_of_protocol() || !self.is_waived()).collect()
+    }
+}

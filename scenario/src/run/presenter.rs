@@ -1,0 +1,242 @@
+//! Shows a run to its [`Audience`], and sets its pace: the scenes of its story, the stage, failures and the verdict.
+//!
+//! Each note of the story is a *slide*, numbered from 1. The presenter only decides when time passes, never what happens.
+
+use super::audience::Audience;
+use super::cluster::Cluster;
+use super::conversations::Conversations;
+use super::exhibits;
+use super::judge::{AfterVerdict, Judge};
+use super::pace::Pace;
+use super::settings::RunSettings;
+use crate::state::RunEvent;
+use crate::state::model::ClockMode;
+use crate::values::Speed;
+use std::time::Duration;
+use web_time::Instant;
+
+pub(super) struct Presenter {
+    pub audience: Audience,
+    pub conversations: Conversations,
+    pub pace: Pace,
+    /// The moment to which the run is skipping.
+    goal: Option<Duration>,
+    slides: Slides,
+    /// These three apply only to virtual time.
+    pauses_at_scenes: bool,
+    pub pauses_at_failures: bool,
+    story_sets_speed: bool,
+}
+
+#[derive(Default)]
+struct Slides {
+    /// The number of the last slide that was shown.
+    current: u32,
+    /// A scene has paused the run, and those of the same moment wait behind it.
+    is_held: bool,
+    request: SlideRequest,
+}
+
+#[derive(Clone, Copy, Default, PartialEq, Eq)]
+enum SlideRequest {
+    #[default]
+    None,
+    /// The user has asked for the next slide, so that one pauses whether its entry says so or not.
+    Next,
+    /// They have asked again while the run was on its way there.
+    Hurry,
+}
+
+impl Presenter {
+    pub(super) fn new(audience: Audience, settings: &RunSettings, cluster: &Cluster<'_>) -> Self {
+        let pauses = settings.pauses && cluster.is_simulation();
+        Self {
+            audience,
+            conversations: Conversations::new(settings.is_inspectable),
+            pace: Pace::new(settings.speed, Instant::now()),
+            goal: None,
+            slides: Slides::default(),
+            pauses_at_scenes: pauses,
+            pauses_at_failures: pauses && AfterVerdict::of(settings) != AfterVerdict::End,
+            story_sets_speed: settings.story_sets_speed && cluster.is_simulation(),
+        }
+    }
+
+    /// Whether no time may pass.
+    pub(super) const fn is_idle(&self) -> bool {
+        self.pace.is_paused && !self.is_skipping()
+    }
+
+    pub(super) const fn is_skipping(&self) -> bool {
+        self.goal.is_some()
+    }
+
+    /// The time that a simulation should have reached by `now`; `None`: as far as it gets.
+    pub(super) fn target(&mut self, now: Instant, elapsed: Duration) -> Option<Duration> {
+        if self.is_skipping() || self.slides.request == SlideRequest::Hurry {
+            return self.goal;
+        }
+        self.pace.target(now, elapsed)
+    }
+
+    pub(super) fn skip_to(&mut self, cluster: &mut Cluster<'_>, moment: Duration) {
+        // A payment can be due within a microsecond, and a note with it. The clock shows both at the start of that microsecond.
+        const REST_OF_MICROSECOND: Duration = Duration::from_nanos(999);
+        self.goal = Some(moment.saturating_add(REST_OF_MICROSECOND));
+        self.release_scenes(cluster);
+    }
+
+    pub(super) fn pause_at_goal(&mut self, cluster: &Cluster<'_>, now: Duration) {
+        if self.goal.take_if(|goal| *goal <= now).is_some() {
+            self.pause(cluster);
+        }
+    }
+
+    pub(super) fn set_speed(&mut self, cluster: &Cluster<'_>, speed: Speed) {
+        self.set_pace(cluster, speed, self.pace.is_paused);
+    }
+
+    pub(super) fn pause(&mut self, cluster: &Cluster<'_>) {
+        self.set_pace(cluster, self.pace.speed, true);
+    }
+
+    /// Lets time pass again, unless another scene of this moment pauses the run.
+    fn resume(&mut self, cluster: &mut Cluster<'_>) {
+        if !self.release_scenes(cluster) {
+            self.set_pace(cluster, self.pace.speed, false);
+        }
+    }
+
+    pub(super) fn toggle_pause(&mut self, cluster: &mut Cluster<'_>) {
+        self.slides.request = SlideRequest::None;
+        if self.pace.is_paused {
+            self.resume(cluster);
+        } else {
+            self.pause(cluster);
+        }
+    }
+
+    fn set_pace(&mut self, cluster: &Cluster<'_>, speed: Speed, is_paused: bool) {
+        self.pace.set(speed, is_paused, Instant::now(), cluster.elapsed());
+        self.show_clock(cluster);
+    }
+
+    /// Goes on to a slide if it is the next one. A key press that was meant for an earlier slide has no effect.
+    pub(super) fn go_to_slide(&mut self, cluster: &mut Cluster<'_>, slide: u32) {
+        if slide != self.slides.current + 1 {
+            return;
+        }
+
+        let is_on_its_way = self.slides.request != SlideRequest::None && !self.pace.is_paused;
+        self.slides.request =
+            if is_on_its_way && cluster.story.has_steps_left() { SlideRequest::Hurry } else { SlideRequest::Next };
+        if self.pace.is_paused {
+            self.resume(cluster);
+        }
+    }
+
+    /// Shows the scenes that wait behind the current one. Returns whether one of them pauses the run.
+    pub(super) fn release_scenes(&mut self, cluster: &mut Cluster<'_>) -> bool {
+        self.slides.is_held = false;
+        self.show_scenes(cluster, cluster.elapsed());
+        self.slides.is_held
+    }
+
+    /// Shows the scenes that have occurred, up to one that pauses the run.
+    pub(super) fn show_scenes(&mut self, cluster: &mut Cluster<'_>, now: Duration) {
+        while !self.slides.is_held
+            && let Some(scene) = cluster.story.show_next()
+        {
+            let is_slide = scene.note.is_some();
+            let is_requested = is_slide && self.slides.request != SlideRequest::None;
+            let pauses = self.pauses_at_scenes && (scene.pause || is_requested) && !self.is_skipping();
+            let speed = if self.story_sets_speed { scene.speed } else { None };
+
+            // A replay pauses at the scene, and needs the metrics of its note then.
+            self.show_stage(cluster, now);
+            self.audience.publish(cluster.now(), RunEvent::Scene(scene));
+
+            self.slides.current += u32::from(is_slide);
+            if pauses {
+                self.slides.is_held = true;
+                self.slides.request = SlideRequest::None;
+            }
+            if pauses || speed.is_some() {
+                self.set_pace(cluster, speed.unwrap_or(self.pace.speed), pauses || self.pace.is_paused);
+            }
+        }
+    }
+
+    /// Shows everything that changes from one tick to the next.
+    pub(super) fn show_tick(&mut self, cluster: &mut Cluster<'_>, judge: &Judge, now: Duration) {
+        let (story, run) = cluster.story_at(now);
+        if self.audience.follows_state()
+            && let Some(text) = story.new_headline(run)
+        {
+            self.audience.publish(cluster.now(), RunEvent::Headline { text });
+        }
+
+        self.show_stage(cluster, now);
+        self.show_failures(cluster, judge);
+        self.audience.publish_expectations(cluster, judge);
+    }
+
+    /// Shows what goes by real time.
+    pub(super) fn show_turn(&mut self, cluster: &mut Cluster<'_>, judge: &Judge) {
+        self.conversations.publish_chosen(cluster, &self.audience);
+        self.audience.publish_progress(cluster, judge, self.pace.lag);
+    }
+
+    fn show_stage(&mut self, cluster: &mut Cluster<'_>, now: Duration) {
+        if !self.audience.follows_state() {
+            return;
+        }
+
+        self.conversations.publish_on_stage(cluster, &self.audience);
+        exhibits::collect(cluster);
+
+        let (story, run) = cluster.story_at(now);
+        if let Some(stage) = story.new_stage(run) {
+            self.audience.publish(cluster.now(), RunEvent::Stage { stage });
+        }
+    }
+
+    /// Shows the failures that are new. Unless they pause the run, call it only at fixed times, so that recordings of a seed are equal.
+    pub(super) fn show_failures(&mut self, cluster: &Cluster<'_>, judge: &Judge) {
+        let mut failures = judge.failures(&cluster.checker);
+        failures.retain(|failure| self.audience.failures.is_new(failure));
+
+        let stage = cluster.story.staging.as_ref().map(|staging| &staging.stage);
+        if self.pauses_at_failures && failures.iter().any(|failure| failure.interrupts(stage)) {
+            self.pause(cluster);
+            self.audience.publish_expectations(cluster, judge);
+        }
+        for failure in failures {
+            self.audience.publish_failure(cluster.now(), failure);
+        }
+    }
+
+    pub(super) fn show_verdict(&mut self, cluster: &mut Cluster<'_>, judge: &Judge) {
+        self.show_failures(cluster, judge);
+        if let Some(outcome) = judge.kept_outcome() {
+            if self.pace.speed == Speed::FULL {
+                // Otherwise days of virtual time would pass before the user reacts.
+                self.pause(cluster);
+            }
+            self.audience.listener.on_failed_run_kept(outcome);
+        }
+        self.show_all(cluster, judge);
+    }
+
+    pub(super) fn show_all(&self, cluster: &mut Cluster<'_>, judge: &Judge) {
+        self.show_clock(cluster);
+        self.audience.publish_whole_timeline(cluster);
+        self.audience.publish_expectations(cluster, judge);
+    }
+
+    fn show_clock(&self, cluster: &Cluster<'_>) {
+        let mode = if self.pace.is_paused { ClockMode::Paused } else { ClockMode::Live };
+        let speed = if cluster.is_simulation() { self.pace.speed } else { Speed::REAL };
+        self.audience.publish(cluster.now(), RunEvent::Clock { mode, speed_percent: speed.percent() });
+    }
+}
