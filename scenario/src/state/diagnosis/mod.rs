@@ -41,7 +41,7 @@ pub use condition::Condition;
 pub use isolation::has_no_peers;
 pub use link_states::{LinkState, LinkStates, slow_latency};
 pub use links::LinkTrouble;
-pub use readiness::{CONFIGURATION, OPEN_FILES, RPC_PORT, disabling_failure, unready};
+pub use readiness::{CONFIGURATION, CatchUp, OPEN_FILES, RPC_PORT, disabling_failure, unready};
 use readiness::{failures, warnings};
 pub use status::{Status, health};
 pub use sync::{describe_sync, explain_obstacle};

@@ -4,6 +4,7 @@ use super::{behind, explain_obstacle, report, time_since};
 use crate::state::model::{Node, NodeState, Problem, ProblemKind, Severity, Snapshot, Subject, SyncStatus};
 use rumormill_node::proto::Failure;
 use rumormill_node::small_map::SmallMap;
+use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
 /// Time for which a warning is shown.
@@ -35,13 +36,47 @@ pub(super) fn is_failing(node: &Node) -> bool {
     node.unstored_blocks > 0 || node.failures.iter().any(|(part, _)| !HARMLESS.contains(&part.as_str()))
 }
 
-/// Why a node may not have the whole chain, if that is so.
-fn incomplete(snapshot: &Snapshot, node: &Node) -> Option<String> {
+/// Whether a node has caught up with its network: the one judgment behind `/ready` and `status --wait`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+#[non_exhaustive]
+pub enum CatchUp {
+    /// It follows its peers, though the latest blocks may still be on their way.
+    InSync,
+    /// It is the first node of its network, so there is nobody to catch up with.
+    First,
+    /// It lacks no block that it knows of, but has no peer to ask.
+    Alone,
+    /// It lacks no block that it knows of, but the user has paused its synchronization.
+    SyncPaused,
+    /// It has stopped, or hasn't started yet.
+    NotRunning,
+    /// It lacks blocks, or can't get new ones. A judgment that only a later version knows is read as this one.
+    #[serde(other)]
+    Incomplete,
+}
+
+impl CatchUp {
+    /// Judges one of the snapshot's nodes.
+    pub fn of(snapshot: &Snapshot, node: &Node) -> Self {
+        let has_known_blocks = node.missing_blocks() == 0;
+        match node.sync_status() {
+            SyncStatus::InSync => Self::InSync,
+            SyncStatus::Alone if !needs_peers(snapshot, node) => Self::First,
+            SyncStatus::Alone if has_known_blocks => Self::Alone,
+            SyncStatus::Paused if has_known_blocks && !node.is_paused => Self::SyncPaused,
+            SyncStatus::NotRunning => Self::NotRunning,
+            _ => Self::Incomplete,
+        }
+    }
+}
+
+/// A sentence about how far a node has caught up.
+fn explain_catch_up(snapshot: &Snapshot, node: &Node) -> String {
     let name = &node.name;
     let target = node.height.saturating_add(node.missing_blocks());
     let reason = match node.sync_status() {
-        SyncStatus::InSync => return None,
-        SyncStatus::Alone if !needs_peers(snapshot, node) => return None,
+        SyncStatus::InSync => "is in sync".to_owned(),
         SyncStatus::Alone if target > node.height => format!("has no peers, and is {}", behind(node.missing_blocks())),
         SyncStatus::Alone => "has no peers".to_owned(),
         SyncStatus::NotRunning if node.state == NodeState::Starting => "is starting".to_owned(),
@@ -50,20 +85,21 @@ fn incomplete(snapshot: &Snapshot, node: &Node) -> Option<String> {
         SyncStatus::Paused => "has paused its synchronization".to_owned(),
         SyncStatus::Behind => format!("is {}", behind(node.lag)),
         SyncStatus::CannotFollow => format!("cannot follow its peers: {}", explain_obstacle(snapshot, node).unwrap_or_default()),
-        SyncStatus::Stalled if let Some(error) = node.sync_failure() => return Some(format!("{name}: {error}")),
+        SyncStatus::Stalled if let Some(error) = node.sync_failure() => return format!("{name}: {error}"),
         SyncStatus::Stalled => format!("has stalled: it has {} of {target} blocks, and nothing arrives", node.height),
         SyncStatus::Downloading if node.state == NodeState::Ok && node.awaits_headers() => {
             "waits for the headers of a better chain that a peer claims to have".to_owned()
         }
         SyncStatus::Downloading => format!("is synchronizing: it has {} of {target} blocks", node.height),
     };
-    Some(format!("{name} {reason}"))
+    format!("{name} {reason}")
 }
 
 /// Why the nodes cannot be relied on, if that is so.
 pub fn unready(snapshot: &Snapshot) -> Option<String> {
-    snapshot.nodes.iter().find_map(|node| {
-        incomplete(snapshot, node).or_else(|| disabling_failure(node).map(|error| format!("{}: {error}", node.name)))
+    snapshot.nodes.iter().find_map(|node| match CatchUp::of(snapshot, node) {
+        CatchUp::InSync | CatchUp::First => disabling_failure(node).map(|error| format!("{}: {error}", node.name)),
+        _ => Some(explain_catch_up(snapshot, node)),
     })
 }
 
