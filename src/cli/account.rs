@@ -5,8 +5,8 @@
 use super::remote::{RemoteArguments, with_client};
 use crate::error::CliError;
 use crate::output::{write_stderr, write_stdout};
-use crate::rpc::{History, HistoryEntry, PaymentInfo};
-use crate::wallet::{Receiver, WalletFile, account, are_different, unconfirmed, warn_of_lag};
+use crate::rpc::{HistoryEntry, PaymentInfo};
+use crate::wallet::{Receiver, WalletFile, are_different, warn_of_lag};
 use rumormill_node::chain::AccountId;
 use rumormill_node::small_set::SmallSet;
 use rumormill_node::util::sanitize;
@@ -50,7 +50,7 @@ pub(super) fn balance(arguments: &AccountArguments) -> Result<ExitCode, CliError
     with_client(arguments.remote.node.as_deref(), &arguments.remote.token, async |client| {
         warn_of_lag(&client).await?;
         let id = typed.find(&client).await?;
-        let account = account(&client, &id).await?;
+        let account = client.chain_account(&id).await?;
         if arguments.json {
             write_stdout(&format!("{:#}\n", json!(account)));
         } else {
@@ -61,7 +61,7 @@ pub(super) fn balance(arguments: &AccountArguments) -> Result<ExitCode, CliError
             write_stderr(format_args!("pending: +{incoming} and -{outgoing}, which are in no block yet"));
         }
         let recently = system_time().as_millis().saturating_sub(RECENT.as_millis() as u64);
-        let mut failed = unconfirmed(&client, &id).await?;
+        let mut failed = client.chain_payments(&id).await?;
         for payment in failed.iter().filter(|payment| payment.kept && payment.state == "replaced") {
             let rival = failed.iter().find(|rival| rival.waiting && payment.rival.as_ref() == Some(&rival.transfer.id));
             if rival.is_some_and(|rival| are_different(&payment.transfer, &rival.transfer)) {
@@ -85,14 +85,14 @@ pub(super) fn history(HistoryArguments { all, account: arguments }: &HistoryArgu
     with_client(arguments.remote.node.as_deref(), &arguments.remote.token, async |client| {
         warn_of_lag(&client).await?;
         let id = typed.find(&client).await?;
-        let unconfirmed = unconfirmed(&client, &id).await?;
+        let unconfirmed = client.chain_payments(&id).await?;
         for payment in unconfirmed.iter().filter(|_| *all) {
             write_stdout(&if arguments.json { format!("{}\n", json!(payment)) } else { unconfirmed_line(payment, &id) });
         }
         let shows_ids = *all || io::stdout().is_terminal();
         let (mut before, mut first_block) = (None, 0);
         loop {
-            let part: History = client.call("chain_history", json!({ "account": id, "before": before })).await?;
+            let part = client.chain_history(&id, before).await?;
             for entry in &part.entries {
                 write_stdout(&if arguments.json { format!("{}\n", json!(entry)) } else { confirmed_line(entry, &id, shows_ids) });
             }

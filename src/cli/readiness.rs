@@ -1,17 +1,16 @@
 //! `rumormill status --wait`: waits until a node, or every running node of a cluster, is usable.
 //!
-//! A node is usable once it answers, can follow its peers and store its chain, and has the blocks that it was first seen to lack. Later
-//! blocks don't count, because a busy network is never at rest.
+//! The server judges whether a node has caught up, as it does for `/ready`. Unlike that page, the wait accepts a node that is alone or
+//! has paused its sync, and insists on the blocks that a node was first seen to lack. Later blocks don't count, because a busy network
+//! is never at rest.
 
 use crate::error::CliError;
+use crate::rpc::Readiness;
 use crate::rpc::client::{Client, ClientError};
-use crate::rpc::{Overview, SyncStatus};
 use rumormill_node::small_map::SmallMap;
 use rumormill_node::util::sanitize;
-use rumormill_scenario::state::diagnosis::Condition;
+use rumormill_scenario::state::diagnosis::CatchUp;
 use rumormill_scenario::values::format;
-use serde::Deserialize;
-use serde_json::json;
 use std::time::Duration;
 use tokio::time::{Instant, sleep, timeout};
 
@@ -20,16 +19,6 @@ const POLL: Duration = Duration::from_millis(100);
 const FIRST_PEER: Duration = Duration::from_secs(2);
 /// The number of nodes whose reasons a timeout lists.
 const REASONS: usize = 3;
-
-/// What is needed of `node_list`, in any version.
-#[derive(Deserialize)]
-struct Member {
-    name: String,
-    state: String,
-    condition: Option<String>,
-    joins_later: Option<bool>,
-    failure: Option<String>,
-}
 
 /// Connects to a node or a cluster once it is usable.
 pub(super) async fn wait(node: Option<&str>, token: Option<String>, limit: Duration) -> Result<Client, CliError> {
@@ -57,9 +46,9 @@ pub(super) async fn wait(node: Option<&str>, token: Option<String>, limit: Durat
 
 /// Keeps `reason` up to date while it waits.
 async fn until_usable(client: &Client, reason: &mut String) -> Result<(), ClientError> {
-    let mut wait = Wait { client, since: Instant::now(), goals: SmallMap::new() };
+    let mut wait = Wait { since: Instant::now(), goals: SmallMap::new() };
     loop {
-        let mut reasons = wait.reasons().await?;
+        let mut reasons = wait.reasons(client.node_readiness().await?);
         if reasons.is_empty() {
             return Ok(());
         }
@@ -74,85 +63,63 @@ async fn until_usable(client: &Client, reason: &mut String) -> Result<(), Client
     }
 }
 
-struct Wait<'a> {
-    client: &'a Client,
+struct Wait {
     since: Instant,
     /// The height that each node has to reach.
     goals: SmallMap<String, u64>,
 }
 
-impl Wait<'_> {
+impl Wait {
     /// Names each node that isn't usable, and says why.
-    async fn reasons(&mut self) -> Result<Vec<String>, ClientError> {
-        let mut members: Vec<Member> = self.client.call("node_list", json!({})).await?;
-        if let Some(name) = &self.client.member {
-            members.retain(|member| member.name == *name);
-        } else if members.iter().any(Member::is_running) {
-            members.retain(|member| member.is_running() || member.is_due() || member.failure.is_some());
+    fn reasons(&mut self, mut nodes: Vec<Readiness>) -> Vec<String> {
+        if nodes.is_empty() {
+            return vec!["a node to run".to_owned()];
         }
-        if members.is_empty() {
-            return Ok(vec!["a node to run".to_owned()]);
+        if nodes.iter().any(Readiness::is_running) {
+            nodes.retain(|node| node.is_running() || node.starting || node.failure.is_some());
         }
 
         // Any of these may have the longest chain, so nobody's goal is known before they run.
-        let absent = members.iter().filter(|member| !member.is_running());
-        let mut reasons: Vec<String> = absent.map(|member| format!("{} ({})", member.name, member.why_absent())).collect();
+        let mut reasons: Vec<String> = nodes.iter().filter(|node| !node.is_running()).map(describe).collect();
         if !reasons.is_empty() {
-            return Ok(reasons);
+            return reasons;
         }
 
-        // An adversary has a chain of its own choosing.
-        for member in members.iter().filter(|member| member.condition.as_deref() != Some(Condition::Adversary.word())) {
-            let sync: SyncStatus = self.client.call("sync_status", json!({ "node": member.name })).await?;
-            if let Some(failure) = &member.failure {
-                reasons.push(format!("{} ({failure})", member.name));
-            } else if !self.has_caught_up(&member.name, &sync).await {
-                reasons.push(format!("{} ({})", member.name, describe(&sync)));
+        for node in &nodes {
+            if !node.adversary && !self.is_usable(node) {
+                reasons.push(describe(node));
             }
         }
-        Ok(reasons)
+        reasons
     }
 
-    async fn has_caught_up(&mut self, name: &str, sync: &SyncStatus) -> bool {
-        let missing = sync.missing.unwrap_or(0);
-        let goal = *self.goals.get_or_insert_with(name.to_owned(), || sync.height.saturating_add(missing));
+    fn is_usable(&mut self, node: &Readiness) -> bool {
+        if node.failure.is_some() {
+            return false;
+        }
 
-        match sync.status.as_deref() {
-            Some("in-sync") => missing == 0 || sync.height >= goal,
-            Some("alone") => missing == 0 && self.uptime(name).await.max(self.since.elapsed()) >= FIRST_PEER,
-            // A node whose sync is paused answers, unlike one that is paused as a whole.
-            Some("paused") => missing == 0 && sync.phase == "paused",
-            Some(_) => false,
-            // Nodes of earlier versions only tell the phase.
-            None => !sync.stalled && matches!(sync.phase.as_str(), "synced" | "idle" | "paused"),
+        let goal = *self.goals.get_or_insert_with(node.name.clone(), || node.height.saturating_add(node.missing));
+        if node.missing > 0 && node.height < goal {
+            return false;
+        }
+
+        match node.catch_up {
+            CatchUp::InSync | CatchUp::SyncPaused => true,
+            CatchUp::First | CatchUp::Alone => {
+                let uptime = Duration::from_secs(node.uptime.unwrap_or(0));
+                uptime.max(self.since.elapsed()) >= FIRST_PEER
+            }
+            _ => false,
         }
     }
-
-    async fn uptime(&self, name: &str) -> Duration {
-        let overview: Option<Overview> = self.client.call("node_overview", json!({ "node": name })).await.ok();
-        Duration::from_secs(overview.and_then(|overview| overview.uptime).unwrap_or(0))
-    }
 }
 
-impl Member {
-    fn is_running(&self) -> bool {
-        !matches!(self.state.as_str(), "starting" | "down")
-    }
-
-    fn why_absent(&self) -> &str {
-        self.failure.as_ref().unwrap_or(&self.state)
-    }
-
-    /// Whether the cluster is about to start it. Earlier versions don't tell.
-    fn is_due(&self) -> bool {
-        self.state == "starting" && self.joins_later == Some(false)
-    }
-}
-
-fn describe(sync: &SyncStatus) -> String {
-    match (sync.status.as_deref(), sync.missing) {
+fn describe(node: &Readiness) -> String {
+    let name = &node.name;
+    match (&node.failure, node.catch_up) {
+        (Some(failure), _) => format!("{name} ({failure})"),
         // The summary doesn't mention a lag this small.
-        (Some("in-sync"), Some(missing)) => format!("{} behind", format::plural(missing, "block", "blocks")),
-        _ => sync.summary.clone().unwrap_or_else(|| sync.phase.clone()),
+        (None, CatchUp::InSync) => format!("{name} ({} behind)", format::plural(node.missing, "block", "blocks")),
+        (None, _) => format!("{name} ({})", node.summary),
     }
 }

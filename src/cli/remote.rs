@@ -1,7 +1,7 @@
 //! What the commands for a running node share: its address and token, and the runtime for a request.
 
 use crate::error::CliError;
-use crate::rpc::client::{Client, ClientError};
+use crate::rpc::client::{CallError, Client, ClientError};
 use crate::rpc::{read_line, token_variable};
 use crate::session::start_runtime;
 use std::path::PathBuf;
@@ -38,6 +38,12 @@ impl From<ClientError> for CliError {
             }
             _ => Self::Runtime(error.to_string()),
         }
+    }
+}
+
+impl From<CallError> for CliError {
+    fn from(error: CallError) -> Self {
+        ClientError::from(error).into()
     }
 }
 

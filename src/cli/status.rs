@@ -8,7 +8,7 @@ use crate::lookup::roster::Stopped;
 use crate::lookup::{self, Query};
 use crate::output::{align, time_zone, write_stdout};
 use crate::rpc::client::Client;
-use crate::rpc::{MissingPeer, NodeStatus, Overview, SyncStatus};
+use crate::rpc::{MissingPeer, NodeStatus, Overview, PeerInfo, SyncStatus};
 use crate::session::start_runtime;
 use rumormill_node::chain::BlockId;
 use rumormill_node::proto::Time;
@@ -16,8 +16,7 @@ use rumormill_node::util::sanitize;
 use rumormill_scenario::state::model::EndedBy;
 use rumormill_scenario::system_time;
 use rumormill_scenario::values::format;
-use serde::Deserialize;
-use serde_json::{Value, json};
+use serde_json::Value;
 use std::fmt::Write;
 use std::process::ExitCode;
 use std::time::Duration;
@@ -65,25 +64,6 @@ The exit code is 0 if the node and the network around it are healthy, and otherw
 /// The number of events that are listed.
 const EVENTS: usize = 10;
 
-/// What the table needs of `net_peers`, in any version.
-#[derive(Deserialize)]
-struct Peer {
-    name: String,
-    label: Option<String>,
-    address: String,
-    ready: bool,
-    connected: u64,
-    height: u64,
-    rtt_ms: Option<f64>,
-    reputation: f64,
-    rate_in: Option<u64>,
-    rate_out: Option<u64>,
-    #[serde(default)]
-    height_is_lower_bound: bool,
-    silent: Option<u64>,
-    trouble: Option<String>,
-}
-
 impl StatusArguments {
     /// The node, and how long to wait for it.
     fn node_and_wait(&self) -> Result<(Option<&str>, Option<Duration>), CliError> {
@@ -116,26 +96,24 @@ pub(super) fn run(arguments: &StatusArguments) -> Result<ExitCode, CliError> {
                 Err(error) => return stopped::explain(error, node, arguments.json),
             },
         };
-        let status: Value = client.call("node_status", json!({})).await?;
-        let parsed = serde_json::from_slice::<NodeStatus>(status.to_string().as_bytes());
-        let parsed = parsed.map_err(|error| CliError::Runtime(format!("the node has another version: {error}")))?;
+        let (status, json) = client.node_status_with_json().await?;
         // The nodes on this machine say nothing about one elsewhere.
         let is_own = lookup::is_own(&client.endpoint);
         let crashed = if is_own { lookup::find(&Query::Any).crashed(system_time()) } else { Vec::new() };
 
         write_stdout(&if arguments.json {
-            json_report(status, &client, &crashed).await
+            json_report(json, &client, &crashed).await
         } else {
-            report(&parsed, &client, &crashed).await
+            report(&status, &client, &crashed).await
         });
-        Ok(if parsed.healthy || wait.is_some() { ExitCode::SUCCESS } else { ExitCode::FAILURE })
+        Ok(if status.healthy || wait.is_some() { ExitCode::SUCCESS } else { ExitCode::FAILURE })
     })
 }
 
 /// The result of `node_status`, followed by that of `net_peers` and the user's nodes that are down.
 async fn json_report(mut status: Value, client: &Client, crashed: &[Stopped]) -> String {
     if let Some(fields) = status.as_object_mut() {
-        fields.insert("connections".to_owned(), client.call("net_peers", json!({})).await.unwrap_or_default());
+        fields.insert("connections".to_owned(), client.net_peers_json().await.unwrap_or_default());
         fields.insert("down_nodes".to_owned(), crashed.iter().map(stopped::to_json).collect());
     }
     format!("{status:#}\n")
@@ -143,8 +121,8 @@ async fn json_report(mut status: Value, client: &Client, crashed: &[Stopped]) ->
 
 /// Nodes of earlier versions have no overview.
 async fn report(status: &NodeStatus, client: &Client, crashed: &[Stopped]) -> String {
-    let overview: Option<Overview> = client.call("node_overview", json!({})).await.ok();
-    let peers: Vec<Peer> = client.call("net_peers", json!({})).await.unwrap_or_default();
+    let overview = client.node_overview().await.ok();
+    let peers = client.net_peers().await.unwrap_or_default();
     let mut text = describe(status, overview.as_ref(), &client.endpoint.address);
     let mut section = |title: &str, body: String| {
         if !body.is_empty() {
@@ -168,12 +146,12 @@ async fn report(status: &NodeStatus, client: &Client, crashed: &[Stopped]) -> St
     text
 }
 
-fn peer_table(peers: &[Peer]) -> String {
+fn peer_table(peers: &[PeerInfo]) -> String {
     let unknown = || "?".to_owned();
-    let row = |peer: &Peer| {
+    let row = |peer: &PeerInfo| {
         let ping = peer.rtt_ms.and_then(|millis| Duration::try_from_secs_f64(millis / 1_000.0).ok());
         vec![
-            sanitize(peer.label.as_ref().unwrap_or(&peer.name)),
+            sanitize(&peer.label),
             sanitize(&peer.address),
             seconds(peer.connected),
             format!("{}{}", if peer.height_is_lower_bound { ">=" } else { "" }, format::exact(peer.height)),
@@ -210,7 +188,7 @@ async fn overview_at(address: &str, client: &Client) -> Option<Overview> {
     if !is_own_node || !lookup::is_own(&client.endpoint) {
         return None;
     }
-    Client::connect(Some(address), None).await.ok()?.call("node_overview", json!({})).await.ok()
+    Client::connect(Some(address), None).await.ok()?.node_overview().await.ok()
 }
 
 /// `it has --network monday, this node no --network`
@@ -228,18 +206,7 @@ fn seconds(count: u64) -> String {
 
 fn sync_line(sync: &SyncStatus) -> String {
     let left = sync.seconds_left.map(|left| format!(", {} left", seconds(left))).unwrap_or_default();
-    if let Some(summary) = &sync.summary {
-        return format!("{summary}{left}");
-    }
-
-    // Nodes of earlier versions only tell the phase.
-    match sync.phase.as_str() {
-        "synced" => "complete".to_owned(),
-        "idle" => "waiting for peers".to_owned(),
-        _ if sync.stalled => format!("stalled at {} of {}: no peer has the next block", sync.height, sync.target),
-        phase if sync.target <= sync.height => phase.to_owned(),
-        phase => format!("{phase}: {}% of {}{left}", sync.percent, sync.target),
-    }
+    format!("{}{left}", sync.summary.as_deref().unwrap_or_default())
 }
 
 /// `rpc` is the address of the server that answered.

@@ -5,14 +5,13 @@ use crate::config::values::coins;
 use crate::error::CliError;
 use crate::output::{write_stderr, write_stdout};
 use crate::rpc::client::Client;
-use crate::rpc::{AccountInfo, NodeStatus, PaymentInfo};
+use crate::rpc::{AccountInfo, PaymentInfo};
 use crate::wallet::{
-    self, MAX_CONFIRMATIONS, Receiver, SMALLEST, TypedId, WalletFile, account, are_different, confirm, is_interactive, note_twin,
+    self, MAX_CONFIRMATIONS, Receiver, SMALLEST, TypedId, WalletFile, are_different, confirm, is_interactive, note_twin,
     parse_id, parse_transfer, wait_for_block, warn_of_fee, warn_of_lag,
 };
 use rumormill_node::chain::{ChainId, ChainSpec, Transfer, TxId};
 use rumormill_scenario::values::format::{self, id_prefix};
-use serde_json::json;
 use std::process::ExitCode;
 
 #[derive(Debug, clap::Args)]
@@ -198,7 +197,7 @@ pub(super) fn pay(arguments: &PayArguments) -> Result<ExitCode, CliError> {
         let is_expensive = warn_of_fee(&client, &from, amount, fee).await?;
         note_twin(&client, &from, &to, amount).await?;
         if name.is_some() || !yes && is_interactive() {
-            let AccountInfo { balance, next_nonce, .. } = account(&client, &to).await?;
+            let AccountInfo { balance, next_nonce, .. } = client.chain_account(&to).await?;
             let remark = match name {
                 Some(name) => {
                     Some(format!("claims to be {name}, as any peer can: compare it with the id in its `rumormill status`"))
@@ -224,7 +223,7 @@ pub(super) fn faucet(arguments: &FaucetArguments) -> Result<ExitCode, CliError> 
     with_client(arguments.remote.node.as_deref(), &arguments.remote.token, async |client| {
         warn_of_lag(&client).await?;
         let keys = ChainSpec::lab_faucet();
-        if account(&client, &keys.account_id()).await?.balance == 0 {
+        if client.chain_account(&keys.account_id()).await?.balance == 0 {
             return Err(CliError::Runtime(
                 "the faucet has no coins on this chain: use `rumormill pay` from another account".to_owned(),
             ));
@@ -248,7 +247,7 @@ pub(super) fn replace(arguments: &ReplaceArguments, replacement: Replacement) ->
         let is_behind = warn_of_lag(&client).await?;
         let id = arguments.id.payment(&client).await?;
         let (named, holder) = versions(&client, &id).await?;
-        let chain = ChainId(account(&client, &parse_id(&named.transfer.from)?).await?.chain);
+        let chain = ChainId(client.chain_account(&parse_id(&named.transfer.from)?).await?.chain);
         let has_lost = are_different(&named.transfer, &holder.transfer);
         let (named, current) = (parse_transfer(chain, &named.transfer)?, parse_transfer(chain, &holder.transfer)?);
         let goal = match replacement {
@@ -294,7 +293,7 @@ pub(super) fn replace(arguments: &ReplaceArguments, replacement: Replacement) ->
 
 /// The payment with an id, and the version of it that holds its nonce.
 async fn versions(client: &Client, id: &TxId) -> Result<(PaymentInfo, PaymentInfo), CliError> {
-    let named = wallet::payment(client, id).await?.ok_or_else(|| {
+    let named = client.chain_payment(&id.to_string()).await?.ok_or_else(|| {
         CliError::Runtime(format!(
             "the node does not know the payment {}, or is of version 0.1.0: use --node with the node that it was sent through",
             id.short()
@@ -324,9 +323,9 @@ async fn submit_replacement(client: &Client, file: &WalletFile, old: &PaymentInf
 
 /// Submits a replacement with the key of its payer, which is the node, the faucet or the wallet.
 async fn sign_as_payer(client: &Client, file: &WalletFile, transfer: Transfer) -> Result<TxId, CliError> {
-    let Transfer { from, to, amount, fee, nonce, .. } = transfer;
-    if client.call::<NodeStatus>("node_status", json!({})).await?.id == from.to_string() {
-        return Ok(client.call("node_pay", json!({ "to": to, "amount": amount, "fee": fee, "replaces": nonce })).await?);
+    let from = transfer.from;
+    if client.node_status().await?.id == from.to_string() {
+        return Ok(client.replace_node_payment(&transfer).await?);
     }
     let keys = match ChainSpec::lab_faucet() {
         faucet if faucet.account_id() == from => faucet,

@@ -13,7 +13,6 @@ use super::query::Address;
 use super::{Query, find, members, owner, prefer_requested};
 use crate::rpc::client::{CallError, Client, ClientError, ConnectError, greet};
 use crate::rpc::{AddressFile, Endpoint, PORT_OFFSET, ports_of};
-use serde_json::{Value, json};
 use std::net::SocketAddr;
 use std::path::Path;
 use tokio::task::JoinHandle;
@@ -160,11 +159,11 @@ async fn guess(node: Address<'_>, token: Option<String>) -> Result<Client, Conne
 /// The client of an attempt, and the port of the server's node if it names one.
 async fn with_node_port(attempt: Attempt) -> Result<(Client, Option<u16>), ConnectError> {
     let client = attempt.result().await?;
-    let status = match client.try_call::<Value>("node_status", json!({})).await {
+    let address = match client.node_status().await {
         // A node's port for peers accepts a WebSocket too, for web pages, and closes it at the first request.
         Err(CallError::Lost) => return Err(ConnectError::NoServer),
-        status => status.unwrap_or_default(),
+        Err(_) => None,
+        Ok(status) => status.address.parse::<SocketAddr>().ok(),
     };
-    let address = status["address"].as_str().and_then(|text| text.parse::<SocketAddr>().ok());
     Ok((client, address.map(|address| address.port())))
 }

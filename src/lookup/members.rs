@@ -4,23 +4,10 @@ use super::connect::{first_to_answer, open_all};
 use super::query::{is_called, local_name};
 use super::{ClusterPath, Query, find, is_in_use, prefer_requested, resume_command};
 use crate::rpc::client::{Client, ClientError, ConnectError};
-use crate::rpc::{AddressFile, NodeIdentity};
-use serde::Deserialize;
-use serde_json::json;
+use crate::rpc::{AddressFile, NodeIdentity, NodeSummary};
 use std::path::Path;
 
-/// An entry of `node_list`.
-#[derive(Deserialize)]
-struct Member {
-    name: String,
-    /// Earlier versions don't tell it.
-    #[serde(default)]
-    address: String,
-    #[serde(default)]
-    id: String,
-}
-
-impl Member {
+impl NodeSummary {
     /// Whether the text is its name, its id or its local port.
     fn is_called(&self, text: &str) -> bool {
         if let Query::Address(address) = Query::node(text) {
@@ -48,7 +35,7 @@ pub(super) async fn connect_by_path(path: &ClusterPath, node: &str, token: Optio
     let mut client = connected.map_err(|error| explain(error, &path.directory).about(node))?;
     let Some(name) = path.member_name() else { return Ok(client) };
 
-    let members: Vec<Member> = client.call("node_list", json!({})).await?;
+    let members = client.node_list().await?;
     let Some(member) = members.iter().find(|member| member.is_called(&name)) else {
         let names = members.into_iter().map(|member| member.name).collect();
         return Err(ClientError::NotAMember { node: node.to_owned(), names });
@@ -81,7 +68,7 @@ pub(super) async fn connect(node: &str, token: Option<&str>) -> Result<Option<Cl
     let mut found = Vec::new();
     for attempt in open_all(servers) {
         let Ok(mut client) = attempt.result().await else { continue };
-        let members: Vec<Member> = client.call("node_list", json!({})).await.unwrap_or_default();
+        let members = client.node_list().await.unwrap_or_default();
         if let Some(member) = members.into_iter().find(|member| member.is_called(node)) {
             client.member = Some(member.name);
             found.push((client, member.address));

@@ -40,9 +40,12 @@ pub use methods::{
 #[cfg(feature = "rpc")]
 pub(crate) use methods::{
     RpcError, SUBSCRIBE, document,
-    node::SyncStatus,
+    net::PeerInfo,
+    node::{NodeSummary, SyncStatus},
     overview::{MissingPeer, Overview},
-    parameter_names, similar_method, works_on,
+    parameter_names,
+    readiness::Readiness,
+    similar_method, works_on,
 };
 #[cfg(feature = "rpc")]
 pub use server::{Access, Caller, RpcServer, answer, request_move};

@@ -1,13 +1,10 @@
 //! Asks a node about accounts and payments, also by their short ids.
 
 use crate::error::CliError;
-use crate::rpc::client::{CallError, Client, ClientError};
+use crate::rpc::client::{CallError, Client};
 use crate::rpc::limits::SHORT_ID_DIGITS;
-use crate::rpc::{AccountInfo, Matches, PaymentInfo, RpcError, TransferInfo};
+use crate::rpc::{Matches, PaymentInfo, TransferInfo};
 use rumormill_node::chain::{AccountId, ChainId, Transfer, TxId};
-use serde::Serialize;
-use serde::de::DeserializeOwned;
-use serde_json::{Value, json};
 use std::str::FromStr;
 
 /// Digits of a whole id.
@@ -59,7 +56,7 @@ impl TypedId {
     ) -> Result<T, CliError> {
         let Self(typed) = self;
         let ids = match self.is_short() {
-            true => call_if_known(client, "chain_find", json!({ "id": typed })).await?.map(select).unwrap_or_default(),
+            true => client.chain_find(typed).await?.map(select).unwrap_or_default(),
             false => vec![typed.clone()],
         };
         match &ids[..] {
@@ -72,23 +69,10 @@ impl TypedId {
     }
 }
 
-pub(crate) async fn account(client: &Client, id: &AccountId) -> Result<AccountInfo, CliError> {
-    Ok(client.call("chain_account", json!({ "account": id })).await?)
-}
-
-/// The payments from and to an account that are in no block.
-pub(crate) async fn unconfirmed(client: &Client, id: &AccountId) -> Result<Vec<PaymentInfo>, CliError> {
-    Ok(call_if_known(client, "chain_payments", json!({ "account": id })).await?.unwrap_or_default())
-}
-
-pub(crate) async fn payment(client: &Client, id: &(impl Serialize + ?Sized)) -> Result<Option<PaymentInfo>, CallError> {
-    Ok(call_if_known(client, "chain_payment", json!({ "id": id })).await?.flatten())
-}
-
 /// What holds the nonce of a payment now: the payment itself, or the rival that has taken its place.
 pub(crate) async fn holder(client: &Client, known: &PaymentInfo) -> Result<Option<PaymentInfo>, CallError> {
     match &known.rival {
-        Some(rival) => payment(client, rival).await,
+        Some(rival) => client.chain_payment(rival).await,
         None => Ok(Some(known.clone())),
     }
 }
@@ -106,18 +90,4 @@ pub(crate) fn parse_transfer(chain: ChainId, info: &TransferInfo) -> Result<Tran
 
 pub(crate) fn parse_id<T: FromStr>(id: &str) -> Result<T, CliError> {
     id.parse().map_err(|_| CliError::Runtime("the node gave an invalid id".to_owned()))
-}
-
-/// Calls a method that a node of version 0.1.0 does not have. Returns `None` for such a node.
-async fn call_if_known<R: DeserializeOwned>(client: &Client, method: &str, parameters: Value) -> Result<Option<R>, CallError> {
-    match client.try_call(method, parameters).await {
-        Err(CallError::Rejected { code: Some(RpcError::UNKNOWN_METHOD), .. }) => Ok(None),
-        result => result.map(Some),
-    }
-}
-
-impl From<CallError> for CliError {
-    fn from(error: CallError) -> Self {
-        ClientError::from(error).into()
-    }
 }

@@ -13,7 +13,7 @@ mod wait;
 mod warnings;
 
 pub(crate) use file::WalletFile;
-pub(crate) use lookup::{TypedId, account, are_different, holder, parse_id, parse_transfer, payment, unconfirmed};
+pub(crate) use lookup::{TypedId, are_different, holder, parse_id, parse_transfer};
 pub(crate) use payment::{SMALLEST, pay, replace};
 pub(crate) use receiver::Receiver;
 pub(crate) use wait::{MAX_CONFIRMATIONS, wait_for_block};

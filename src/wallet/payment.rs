@@ -1,12 +1,10 @@
 //! Signs payments and their replacements, and submits them to a node.
 
-use super::lookup::{account, payment};
 use crate::error::CliError;
 use crate::rpc::client::{CallError, Client};
 use crate::rpc::{AccountInfo, RpcError};
 use rumormill_node::chain::{AccountId, ChainId, ChainSpec, KeyPair, Transaction, Transfer, TxId};
 use rumormill_scenario::values::format;
-use serde_json::{Value, json};
 use std::time::Duration;
 
 /// The smallest amount, in hundredths of a coin.
@@ -22,18 +20,13 @@ pub(crate) async fn pay(client: &Client, keys: &KeyPair, to: AccountId, amount: 
         return Err(CliError::Usage(format!("AMOUNT is 0: the smallest one is {}", format::coins(SMALLEST))));
     }
     let from = keys.account_id();
-    let mut node_checks_nonce = true;
     for _ in 0..ATTEMPTS {
-        let payer = account(client, &from).await?;
+        let payer = client.chain_account(&from).await?;
         check_balance(&from, &payer, amount, fee)?;
         let transaction = Transfer { chain: ChainId(payer.chain), from, to, amount, fee, nonce: payer.next_nonce }.sign(keys);
-        match submit(client, &transaction, node_checks_nonce).await {
+        match client.mempool_submit_next(&transaction).await {
             Ok(()) => return Ok(transaction),
             Err(CallError::Rejected { code: Some(RpcError::NOT_NEXT_NONCE), .. }) => tokio::time::sleep(RETRY).await,
-            // A node of version 0.1.0 does not know the parameter.
-            Err(CallError::Rejected { code: Some(RpcError::INVALID_PARAMETERS), .. }) if node_checks_nonce => {
-                node_checks_nonce = false
-            }
             Err(CallError::Rejected { .. }) if came_from_peer(client, &transaction).await => {
                 return Err(CliError::Runtime(format!(
                     "the node already has this very payment, {}, which was made through another node. Nothing more was paid: repeat \
@@ -52,13 +45,13 @@ pub(crate) async fn pay(client: &Client, keys: &KeyPair, to: AccountId, amount: 
 /// Submits a transfer in place of the waiting one that has its nonce.
 pub(crate) async fn replace(client: &Client, keys: &KeyPair, transfer: Transfer) -> Result<TxId, CliError> {
     let transaction = transfer.sign(keys);
-    submit(client, &transaction, false).await.map_err(|error| submission_error(&transaction, error))?;
+    client.mempool_submit(&transaction).await.map_err(|error| submission_error(&transaction, error))?;
     Ok(transaction.id())
 }
 
 /// Equal payments with the same nonce have the same id, so one that was made through another node can arrive first.
 async fn came_from_peer(client: &Client, transaction: &Transaction) -> bool {
-    let known = payment(client, &transaction.id()).await;
+    let known = client.chain_payment(&transaction.id().to_string()).await;
     known.is_ok_and(|known| known.is_some_and(|known| !known.kept && (known.waiting || known.confirmations > 0)))
 }
 
@@ -78,15 +71,6 @@ fn check_balance(from: &AccountId, payer: &AccountInfo, amount: u64, fee: u64) -
         "the payer {} has {balance} coins, {pending} is less than {amount} and the fee of {fee}; {advice}",
         from.short()
     )))
-}
-
-async fn submit(client: &Client, transaction: &Transaction, only_next_nonce: bool) -> Result<(), CallError> {
-    let Transaction { transfer: Transfer { from, to, amount, fee, nonce, .. }, signature } = transaction;
-    let mut parameters = json!({ "from": from, "to": to, "amount": amount, "fee": fee, "nonce": nonce, "signature": signature });
-    if only_next_nonce {
-        parameters["only_next_nonce"] = true.into();
-    }
-    client.try_call::<Value>("mempool_submit", parameters).await.map(drop)
 }
 
 /// Without an answer, the node may have stored the payment. The user must not pay again before looking.

@@ -8,8 +8,6 @@ use crate::rpc::client::Client;
 use rumormill_node::chain::AccountId;
 use rumormill_node::small_set::SmallSet;
 use rumormill_node::util::sanitize;
-use serde::Deserialize;
-use serde_json::json;
 use std::str::FromStr;
 
 /// Names that an error suggests.
@@ -62,22 +60,29 @@ impl Receiver {
     }
 }
 
-/// An entry of `node_list` or `net_peers`.
-#[derive(Deserialize)]
-struct Named {
+/// A node that the user may mean.
+struct Candidate {
     id: String,
     name: String,
-    label: Option<String>,
-    #[serde(default)]
     address: String,
 }
 
+/// The node's peers, and the nodes of its server.
+async fn candidates(client: &Client) -> Result<Vec<Candidate>, CliError> {
+    let mut candidates = Vec::new();
+    for peer in client.net_peers().await? {
+        candidates.push(Candidate { id: peer.id, name: sanitize(&peer.label), address: peer.address });
+    }
+    for node in client.node_list().await? {
+        candidates.push(Candidate { id: node.id, name: sanitize(&node.name), address: node.address });
+    }
+    Ok(candidates)
+}
+
 async fn find(client: &Client, wanted: &str) -> Result<AccountId, CliError> {
-    let mut known: Vec<Named> = client.call("net_peers", json!({})).await?;
-    known.extend(client.call::<Vec<Named>>("node_list", json!({})).await?);
-    let name = |node: &Named| sanitize(node.label.as_ref().unwrap_or(&node.name));
-    let is_wanted = |node: &&Named| {
-        let name = name(node);
+    let known = candidates(client).await?;
+    let is_wanted = |node: &&Candidate| {
+        let name = &node.name;
         // The second peer that claims a name is called `bob#1a2b`, and may be the real one.
         let claimed = name.split('#').next().unwrap_or_default();
         name.eq_ignore_ascii_case(wanted)
@@ -90,7 +95,8 @@ async fn find(client: &Client, wanted: &str) -> Result<AccountId, CliError> {
         [id] => parse_id(id),
         [] if wanted.starts_with("0x") => Err(CliError::Usage("write the account without 0x".to_owned())),
         [] => {
-            let names: Vec<_> = known.iter().map(name).collect::<SmallSet<_>>().into_iter().take(LISTED).collect();
+            let names: SmallSet<_> = known.iter().map(|node| node.name.as_str()).collect();
+            let names: Vec<_> = names.into_iter().take(LISTED).collect();
             Err(CliError::Usage(format!("no peer is called {wanted}: write an account, or a name such as {}", names.join(", "))))
         }
         ids => {

@@ -4,10 +4,9 @@ use super::lookup;
 use crate::error::CliError;
 use crate::output::write_stderr;
 use crate::rpc::client::{CallError, Client};
-use crate::rpc::{PaymentInfo, RpcError, SyncStatus, TransactionInfo, TransferInfo};
+use crate::rpc::{PaymentInfo, RpcError, SyncStatus, TransferInfo};
 use rumormill_node::chain::TxId;
 use rumormill_node::util::sanitize;
-use serde_json::json;
 use std::time::Duration;
 use tokio::time::{Instant, sleep};
 
@@ -108,7 +107,7 @@ pub(crate) async fn wait_for_block(
             let whose = if noted.is_some() { " for its rival" } else { "" };
             write_stderr(format_args!("{confirmations} of {wanted} confirmations{}", if shown > 0 { whose } else { "" }));
         }
-        if let Ok(SyncStatus { height, .. }) = client.call("sync_status", json!({})).await
+        if let Ok(SyncStatus { height, .. }) = client.sync_status().await
             && standstill.has_just_begun(height, Instant::now())
         {
             write_stderr(format_args!(
@@ -127,7 +126,7 @@ pub(crate) async fn wait_for_block(
 
 /// Also returns the state of the payment in words, unless it holds its nonce itself.
 async fn poll(client: &Client, id: &TxId) -> Result<(Progress, Option<String>), CallError> {
-    let Some(payment) = lookup::payment(client, id).await? else { return Ok((poll_transaction(client, id).await?, None)) };
+    let Some(payment) = client.locate_payment(id).await? else { return Ok((Progress::Missing, None)) };
     let progress = match lookup::holder(client, &payment).await? {
         None => Progress::Missing,
         Some(PaymentInfo { transfer, height: Some(height), confirmations: confirmations @ 1.., description, .. }) => {
@@ -140,18 +139,6 @@ async fn poll(client: &Client, id: &TxId) -> Result<(Progress, Option<String>), 
     };
     let is_noted = payment.rival.is_some() || matches!(progress, Progress::Unknown(_));
     Ok((progress, is_noted.then_some(payment.description)))
-}
-
-/// Nodes of version 0.1.0 have only this method.
-async fn poll_transaction(client: &Client, id: &TxId) -> Result<Progress, CallError> {
-    Ok(match client.try_call("chain_transaction", json!({ "id": id })).await? {
-        Some(TransactionInfo { transfer, height: Some(height), confirmations }) => {
-            let description = format!("payment {} is in block {height}", id.short());
-            Progress::InBlock(Winner { transfer, height, description, confirmations })
-        }
-        Some(_) => Progress::Waiting,
-        None => Progress::Missing,
-    })
 }
 
 /// Waits until the same node answers again.

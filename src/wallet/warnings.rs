@@ -1,20 +1,17 @@
 //! Warns of mistakes on standard error, and lets a user at a terminal decide.
 
-use super::lookup::{account, unconfirmed};
 use crate::error::CliError;
 use crate::output::write_stderr;
 use crate::rpc::client::Client;
-use crate::rpc::{NodeStatus, TransferInfo};
 use rumormill_node::chain::AccountId;
 use rumormill_node::util::sanitize;
 use rumormill_scenario::state::{fee_warning, lag_warning};
 use rumormill_scenario::values::format::{coins, id_prefix};
-use serde_json::json;
 use std::io::{self, IsTerminal};
 
 /// Warns if the node is far behind its peers. Returns whether it is.
 pub(crate) async fn warn_of_lag(client: &Client) -> Result<bool, CliError> {
-    let NodeStatus { sync, .. } = client.call("node_status", json!({})).await?;
+    let sync = client.node_status().await?.sync;
     Ok(warn(lag_warning(sync.height, sync.target), "`rumormill status` shows the progress of its synchronization"))
 }
 
@@ -24,7 +21,8 @@ pub(crate) async fn warn_of_fee(client: &Client, payer: &AccountId, amount: u64,
     if fee_warning(amount, fee, Vec::new()).is_none() {
         return Ok(false);
     }
-    let (waiting, payer): (Vec<TransferInfo>, _) = (client.call("mempool_transactions", json!({})).await?, payer.to_string());
+    let waiting = client.mempool_transactions().await?;
+    let payer = payer.to_string();
     let fees = waiting.iter().filter(|transfer| transfer.from != payer).map(|transfer| transfer.fee).collect();
     Ok(warn(fee_warning(amount, fee, fees), "The fee goes to the miner, and not to the receiver"))
 }
@@ -36,11 +34,12 @@ fn warn(warning: Option<String>, advice: &str) -> bool {
 /// Says so if the node already has a payment of this amount between these accounts that can still be mined. A user who repeats a
 /// command that seemed to fail would pay twice.
 pub(crate) async fn note_twin(client: &Client, from: &AccountId, to: &AccountId, amount: u64) -> Result<(), CliError> {
-    let payer = account(client, from).await?;
+    let payer = client.chain_account(from).await?;
     if payer.next_nonce == payer.transfers {
         return Ok(());
     }
-    let (payments, wanted) = (unconfirmed(client, from).await?, (&from.to_string(), &to.to_string(), amount));
+    let payments = client.chain_payments(from).await?;
+    let wanted = (&from.to_string(), &to.to_string(), amount);
     let open = payments.iter().filter(|payment| payment.replacement_fee.is_some() && payment.rival.is_none());
     if let Some(twin) = open.map(|payment| &payment.transfer).find(|twin| (&twin.from, &twin.to, twin.amount) == wanted) {
         let (amount, twin) = (coins(amount), sanitize(id_prefix(&twin.id)));

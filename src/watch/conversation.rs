@@ -1,13 +1,10 @@
 //! Polls a watched node for the messages that the user looks at.
 
 use super::NodeCommands;
-use crate::rpc::RpcError;
-use crate::rpc::client::CallError;
 use crate::session::Outputs;
 use rumormill_node::capture::Entry;
 use rumormill_scenario::class::{Aggregator, SourceName};
 use rumormill_scenario::state::ConversationReader;
-use serde_json::json;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::{sleep, timeout};
@@ -42,29 +39,20 @@ async fn ask(
         return Err("the nodes of a class keep their messages to themselves".to_owned());
     };
     let Some(query) = reader.query() else { return Ok(Vec::new()) };
-    let client = commands.client(&source.to_string()).await.ok_or(ConversationReader::NOT_RUNNING)?;
+    let mut client = commands.client(&source.to_string()).await.ok_or(ConversationReader::NOT_RUNNING)?;
 
-    let mut parameters = json!({ "peer": reader.peer(), "after": query.after });
     if index > 0
         && let Some(snapshot) = outputs.state.as_ref().map(|run| run.snapshot())
         && let Some(node) = snapshot.networks().find_map(|network| network.node(reader.node()))
     {
         // The name on this dashboard need not be the one in its cluster.
-        parameters["node"] = node.id.as_str().into();
+        client = Arc::new(client.for_member(&node.id));
     }
 
-    let mut entries: Vec<Entry> = client.try_call("net_messages", parameters).await.map_err(explain)?;
+    let answer = client.net_messages(reader.peer(), query.after).await.map_err(|error| error.to_string())?;
+    let mut entries = answer.ok_or("this node is too old to keep its messages")?;
     for entry in &mut entries {
         entry.at = aggregator.past_time(&source, entry.at);
     }
     Ok(entries)
-}
-
-fn explain(error: CallError) -> String {
-    match error {
-        CallError::Rejected { code: Some(RpcError::UNKNOWN_METHOD), .. } => {
-            "this node is too old to keep its messages".to_owned()
-        }
-        other => other.to_string(),
-    }
 }

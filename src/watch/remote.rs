@@ -11,7 +11,6 @@ use rumormill_scenario::recording::peek;
 use rumormill_scenario::state::Incident;
 use rumormill_scenario::system_time;
 use serde_json::value::RawValue;
-use serde_json::{Value, json};
 use std::collections::BTreeSet;
 use std::path::Path;
 use std::sync::Arc;
@@ -185,7 +184,7 @@ impl Watched {
             match timeout(QUIET, events.next()).await {
                 Ok(Ok(line)) if self.outage.is_none() => self.aggregator.on_line(&self.source, line.get()),
                 Ok(_) => return Ok(()),
-                Err(_) => match timeout(ANSWER, client.call::<Value>("sync_status", json!({}))).await {
+                Err(_) => match timeout(ANSWER, client.sync_status()).await {
                     Ok(_) if self.outage.is_some() => return Ok(()),
                     Ok(_) => {}
                     Err(_) => self.report(Outage::Silent("it may be frozen, or the network may have failed".to_owned())),
@@ -197,8 +196,7 @@ impl Watched {
 
 /// Returns the lines that describe the past and the present of a server, and those that follow.
 async fn subscribe(client: &Client) -> Result<(Vec<Box<RawValue>>, Subscription), ClientError> {
-    // Clusters and earlier versions reject this parameter.
-    if let Ok(mut events) = client.subscribe(json!({ "history": true })).await {
+    if let Ok(mut events) = client.events_with_history().await {
         let mut lines: Vec<Box<RawValue>> = Vec::new();
         while lines.last().and_then(|line| peek(line.get().as_bytes())).is_none_or(|(_, name)| name != b"history") {
             lines.push(events.next().await?);

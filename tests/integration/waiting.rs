@@ -44,6 +44,22 @@ fn timeout_names_the_node_that_lacks_blocks() {
 }
 
 #[test]
+fn node_with_a_paused_sync_is_usable_until_it_lacks_blocks() {
+    let home = lab::home();
+    let home = home.path();
+    let _cluster = up(home, "lab", "lab.toml");
+    output_of(home, "rpc sync_pause --node lab/n2");
+    result_when(home, "node_readiness --node lab", |nodes| nodes[2]["catch_up"] == "sync-paused");
+    output_of(home, "status lab --wait");
+
+    output_of(home, "rpc lab_fault 'fault=unlink=n1 to=n2' --node lab");
+    result_when(home, "node_list --node lab", |nodes| nodes[2]["peers"] == 0);
+    output_of(home, "rpc mining_mine --node lab/n1");
+    result_when(home, "node_readiness --node lab", |nodes| nodes[2]["catch_up"] == "incomplete");
+    error_of(home, "status lab --wait=1s", 1);
+}
+
+#[test]
 fn time_may_follow_a_space() {
     let home = lab::home();
     let home = home.path();

@@ -50,7 +50,8 @@ struct Call {
     events: Option<mpsc::Sender<Answer>>,
 }
 
-/// A connection. It is closed when it is dropped.
+/// A connection. It is closed when its last clone is dropped.
+#[derive(Clone)]
 pub(super) struct Connection {
     calls: mpsc::Sender<Call>,
 }

@@ -1,7 +1,11 @@
 //! Calls the server of a running node, in JSON-RPC over a WebSocket. [`Client::connect`] is a part of `lookup`, which finds that server.
+//!
+//! Commands use the typed `methods`, which return the server's own result types. `older_nodes` converts the answers of earlier releases.
 
 mod connection;
 mod dial;
+mod methods;
+mod older_nodes;
 
 pub use crate::compat::moved_from_client::*;
 
@@ -112,6 +116,11 @@ pub struct Client {
 }
 
 impl Client {
+    /// A client on the same connection whose calls are about this node of the cluster.
+    pub(crate) fn for_member(&self, member: &str) -> Self {
+        Self { connection: self.connection.clone(), endpoint: self.endpoint.clone(), member: Some(member.to_owned()) }
+    }
+
     /// Names the node of a cluster in parameters that name none.
     fn about_member(&self, mut parameters: Value) -> Value {
         if let (Some(member), Some(object)) = (&self.member, parameters.as_object_mut()) {
@@ -208,6 +217,6 @@ impl From<io::Error> for ConnectError {
 /// Whether an RPC server of a node listens at an address, also one of another user.
 pub async fn is_server(address: SocketAddr) -> bool {
     let endpoint = Endpoint { address: address.to_string(), ..Endpoint::default() };
-    let probe = async { greet(endpoint).await.ok()?.client.ok()?.connection.call("node_list", json!({})).await.ok() };
+    let probe = async { greet(endpoint).await.ok()?.client.ok()?.node_list().await.ok() };
     matches!(timeout(CONNECT_TIMEOUT, probe).await, Ok(Some(_)))
 }

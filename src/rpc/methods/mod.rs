@@ -9,13 +9,14 @@ mod events;
 mod lab;
 mod messages;
 mod names;
-mod net;
+pub(super) mod net;
 pub(super) mod node;
 mod nonces;
 pub(super) mod overview;
 mod parameters;
 pub(super) mod payments;
 mod positions;
+pub(super) mod readiness;
 mod sending;
 mod short_ids;
 
@@ -355,6 +356,7 @@ fn methods() -> (SmallMap<&'static str, RegisteredMethod>, Value) {
     let mut registry = Registry::new(settings.into_generator());
     node::add(&mut registry);
     overview::add(&mut registry);
+    readiness::add(&mut registry);
     net::add(&mut registry);
     sending::add(&mut registry);
     messages::add(&mut registry);

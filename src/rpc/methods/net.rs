@@ -37,27 +37,31 @@ pub(super) fn add(methods: &mut Registry) {
 }
 
 /// A connection with a peer.
-#[derive(Clone, Serialize, JsonSchema)]
-struct PeerInfo {
+#[derive(Clone, Default, Serialize, Deserialize, JsonSchema)]
+// Earlier releases omit some fields. The schema describes this one, which sends them all.
+// No command reads the lists, so the client saves the code to parse them.
+#[serde(default)]
+#[schemars(!default)]
+pub(crate) struct PeerInfo {
     /// 64 hexadecimal digits.
-    id: String,
+    pub id: String,
     /// Its name if it's one of this server's nodes, or else eight digits of its id, without leading zeros.
-    name: String,
+    pub name: String,
     /// What the dashboard calls it: the name that the peer claims, or else its address.
-    label: String,
-    address: String,
+    pub label: String,
+    pub address: String,
     /// `inbound` or `outbound`.
-    direction: &'static str,
+    direction: String,
     /// Whether the handshake is complete.
-    ready: bool,
+    pub ready: bool,
     /// The program and its version.
     agent: String,
     /// The height that it last reported or proved.
-    height: u64,
+    pub height: u64,
     /// Round-trip time in milliseconds; `null` before the first pong, and while the peer is silent.
-    rtt_ms: Option<f64>,
+    pub rtt_ms: Option<f64>,
     /// From -100 to 100.
-    reputation: f64,
+    pub reputation: f64,
     /// The last change to its reputation, in words.
     last_change: Option<String>,
     bytes_in: u64,
@@ -69,34 +73,42 @@ struct PeerInfo {
     /// How much of its allowance for unrequested messages it has used, in percent.
     rate_used: u8,
     /// Seconds since the connection was made.
-    connected: u64,
+    pub connected: u64,
     /// Bytes per second from the peer, in the last 5 seconds.
-    rate_in: u64,
+    #[schemars(with = "u64")]
+    pub rate_in: Option<u64>,
     /// Bytes per second to the peer, in the last 5 seconds.
-    rate_out: u64,
+    #[schemars(with = "u64")]
+    pub rate_out: Option<u64>,
     /// Whether the peer is too old to report its tip, so that it may be above `height`.
-    height_is_lower_bound: bool,
+    pub height_is_lower_bound: bool,
     /// How many seconds it has been silent, if a pong is overdue.
-    silent: Option<u64>,
+    pub silent: Option<u64>,
     /// How many seconds its clock is ahead, if the clocks differ by more than two minutes.
     clock_offset: Option<i64>,
     /// Seconds since anything arrived from the peer, as of the node's last reading.
     last_heard: Option<f64>,
     /// Its messages by kind since the connection was made, the most bytes first; `null` if the node doesn't count them.
+    #[serde(skip_deserializing)]
+    #[schemars(!skip_deserializing)]
     traffic: Option<Vec<KindInfo>>,
     /// The terms that add up to `reputation`.
+    #[serde(skip_deserializing)]
+    #[schemars(!skip_deserializing)]
     reputation_terms: Vec<TermInfo>,
     /// Requests that the peer has answered in time; `null` if the node doesn't count them.
     requests_answered: Option<u64>,
     /// Requests that it has answered or missed.
     requests: Option<u64>,
     /// Its worst problem: `silent`, `penalized`, `flooding`, `incompatible` or `behind`.
-    trouble: Option<&'static str>,
+    pub trouble: Option<String>,
     /// The version of the protocol in use.
     protocol: u32,
     /// A score in percent, based on its pings and answers. The healthiest peers are asked first.
     health: Option<u8>,
     /// Its blocks, transactions and published messages that the node has dropped, by reason.
+    #[serde(skip_deserializing)]
+    #[schemars(!skip_deserializing)]
     dropped: Vec<Counter>,
     /// The last request to it, in words.
     last_request: Option<String>,
@@ -107,6 +119,8 @@ struct PeerInfo {
     /// The most bytes per second that the node sends to one peer.
     upload_limit: Option<u64>,
     /// The last 16 changes to its reputation, newest first.
+    #[serde(skip_deserializing)]
+    #[schemars(!skip_deserializing)]
     reputation_changes: Vec<ChangeInfo>,
 }
 
@@ -190,7 +204,7 @@ async fn peers(call: Call<NoParameters>) -> Result<Vec<PeerInfo>, RpcError> {
         name: if peer.has_given_name { &peer.name } else { short_id(&peer.id) }.to_owned(),
         label: peer.name.clone(),
         address: peer.address.clone(),
-        direction: format::direction(peer.direction),
+        direction: format::direction(peer.direction).to_owned(),
         ready: peer.is_ready,
         agent: peer.agent.clone(),
         height: peer.height,
@@ -204,8 +218,8 @@ async fn peers(call: Call<NoParameters>) -> Result<Vec<PeerInfo>, RpcError> {
         outbox: peer.outbox.messages,
         rate_used: peer.rate_used,
         connected: snapshot.clock.elapsed.saturating_sub(peer.connected_at).as_secs(),
-        rate_in: peer.rate.0,
-        rate_out: peer.rate.1,
+        rate_in: Some(peer.rate.0),
+        rate_out: Some(peer.rate.1),
         height_is_lower_bound: peer.is_height_lower_bound,
         silent: peer.silent_since.map(|since| snapshot.clock.elapsed.saturating_sub(since).as_secs()),
         clock_offset: peer.clock_offset,
@@ -214,7 +228,7 @@ async fn peers(call: Call<NoParameters>) -> Result<Vec<PeerInfo>, RpcError> {
         reputation_terms: peer.reputation_terms.iter().map(TermInfo::from).collect(),
         requests_answered: peer.requests.map(|(answered, _)| answered),
         requests: peer.requests.map(|(_, all)| all),
-        trouble: snapshot.peer_trouble(node, peer).map(trouble_name),
+        trouble: snapshot.peer_trouble(node, peer).map(|trouble| trouble_name(trouble).to_owned()),
         protocol: peer.version,
         health: peer.health,
         dropped: peer.drops.iter().map(Counter::from).collect(),

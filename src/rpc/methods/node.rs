@@ -39,24 +39,28 @@ pub(super) fn add(methods: &mut Registry) {
 }
 
 /// One of this server's nodes.
-#[derive(Clone, Serialize, JsonSchema)]
-struct NodeSummary {
+#[derive(Clone, Default, Serialize, Deserialize, JsonSchema)]
+// Earlier releases omit some fields. The schema describes this one, which sends them all.
+#[serde(default)]
+#[schemars(!default)]
+pub(crate) struct NodeSummary {
     /// Its name, which you can pass as `node`.
-    name: String,
+    pub name: String,
     /// Its id, 64 hexadecimal digits.
-    id: String,
+    pub id: String,
     /// `starting`, `ok`, `syncing`, `lagging` or `down`.
-    state: &'static str,
-    height: u64,
+    pub state: String,
+    pub height: u64,
     peers: usize,
     /// Where it listens for peers.
-    address: String,
+    pub address: String,
     /// Its condition as the dashboard words it, such as "in sync", "alone" or "bad links".
-    condition: &'static str,
+    pub condition: String,
     /// Whether the cluster has started without it, and it has yet to join.
-    joins_later: bool,
+    #[schemars(with = "bool")]
+    pub joins_later: Option<bool>,
     /// Why it's unusable: it couldn't start, its store is failing, or its clock is behind the chain.
-    failure: Option<String>,
+    pub failure: Option<String>,
 }
 
 async fn list(call: Call<NoParameters>) -> Result<Vec<NodeSummary>, RpcError> {
@@ -65,12 +69,12 @@ async fn list(call: Call<NoParameters>) -> Result<Vec<NodeSummary>, RpcError> {
     let line = |node: &Node| NodeSummary {
         name: node.stable_name().to_owned(),
         id: node.id.clone(),
-        state: node.state.into(),
+        state: node.state.into_str().to_owned(),
         height: node.height,
         peers: ready_peers(node),
         address: node.address.clone(),
-        condition: assessment.condition(node).word(),
-        joins_later: node.state == NodeState::Starting && call.server.run.is_late(node.index),
+        condition: assessment.condition(node).word().to_owned(),
+        joins_later: Some(node.state == NodeState::Starting && call.server.run.is_late(node.index)),
         failure: diagnosis::disabling_failure(node).map(str::to_owned),
     };
     Ok(snapshot.nodes.iter().map(line).collect())

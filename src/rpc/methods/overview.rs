@@ -3,7 +3,7 @@
 use super::Access::Read;
 use super::{Call, NoParameters, Registry, RpcError};
 use rumormill_node::proto::Time;
-use rumormill_scenario::state::model::{Absence, AbsentPeer, EndedBy, RecentEvent, Severity};
+use rumormill_scenario::state::model::{Absence, AbsentPeer, EndedBy, Node, RecentEvent, Severity};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
@@ -112,7 +112,7 @@ async fn overview(call: Call<NoParameters>) -> Result<Overview, RpcError> {
     };
     let events = snapshot.events.iter().filter(|event| event.nodes.is_empty() || event.nodes.contains(&node.index));
     Ok(Overview {
-        uptime: node.is_running().then(|| now.saturating_sub(node.started_at).as_secs()),
+        uptime: uptime(node, now),
         transport: run.transport.clone(),
         chain: run.chain.clone(),
         network: run.network.clone(),
@@ -121,6 +121,11 @@ async fn overview(call: Call<NoParameters>) -> Result<Overview, RpcError> {
         answered_addresses: node.is_running().then_some(node.tried_addresses),
         discovery: node.is_running().then(|| node.connectivity.iter().map(Counter::from).collect()),
     })
+}
+
+/// Seconds since a running node started.
+pub(super) fn uptime(node: &Node, now: Duration) -> Option<u64> {
+    node.is_running().then(|| now.saturating_sub(node.started_at).as_secs())
 }
 
 /// Unix milliseconds. The times of the run that began at `start` are ahead by `lead` if the system clock was set back since.

@@ -6,6 +6,7 @@ use rumormill_node::chain::ChainSpec;
 use rumormill_node::net::{NodeBuilder, NodeClient, open_files};
 use rumormill_node::proto::{Command, Config, Event, Failure, Sync};
 use rumormill_scenario::state::RunInfo;
+use rumormill_scenario::state::diagnosis::CatchUp;
 use rumormill_scenario::system_time;
 use serde_json::{Value, json};
 use std::time::Duration;
@@ -15,6 +16,7 @@ use tokio::net::TcpStream;
 
 mod mining;
 mod mistakes;
+mod older_nodes;
 mod protocol;
 mod sending;
 
@@ -527,10 +529,12 @@ async fn first_node_is_ready_until_it_loses_its_peers() {
     let status: NodeStatus = client.call("node_status", json!({})).await.unwrap();
     assert!(status.healthy && status.peers == 0, "{status:?}");
     assert_eq!(status.sync.status.as_deref(), Some("alone"));
+    assert_eq!(client.node_readiness().await.unwrap()[0].catch_up, CatchUp::First);
     let second = Server::start_with(Config { bootstrap: vec![server.node.address().unwrap()], ..Config::default() }).await;
     readiness(&second, 200).await;
     second.stop().await;
     assert_eq!(readiness(&server, 503).await, "alice has no peers\n");
+    assert_eq!(client.node_readiness().await.unwrap()[0].catch_up, CatchUp::Alone);
     server.stop().await;
 }
 

@@ -1,0 +1,188 @@
+//! The server's methods that commands use, with typed parameters and results.
+
+use super::older_nodes::{self, if_known};
+use super::{CallError, Client, ClientError, Subscription};
+use crate::rpc::{NodeStatus, NodeSummary, Overview, PeerInfo, Readiness, SyncStatus};
+use rumormill_node::capture::Entry;
+use rumormill_node::chain::{Transfer, TxId};
+use serde_json::{Value, json};
+use std::time::Duration;
+#[cfg(feature = "wallet")]
+use {
+    crate::rpc::{AccountInfo, History, Matches, PaymentInfo, TransactionInfo, TransferInfo},
+    rumormill_node::chain::{AccountId, Transaction},
+};
+
+/// Questions about a node.
+impl Client {
+    pub(crate) async fn node_list(&self) -> Result<Vec<NodeSummary>, CallError> {
+        self.try_call("node_list", json!({})).await
+    }
+
+    /// Covers all of the server's nodes, unless the client is for one member.
+    pub(crate) async fn node_readiness(&self) -> Result<Vec<Readiness>, CallError> {
+        let answer = self.try_call::<Vec<Readiness>>("node_readiness", json!({})).await;
+        let Some(mut nodes) = if_known(answer)? else { return older_nodes::readiness(self).await };
+        nodes.retain(|node| self.covers(&node.name));
+        Ok(nodes)
+    }
+
+    pub(super) fn covers(&self, name: &str) -> bool {
+        self.member.as_ref().is_none_or(|member| member == name)
+    }
+
+    pub(crate) async fn node_status(&self) -> Result<NodeStatus, CallError> {
+        let (status, _) = self.node_status_with_json().await?;
+        Ok(status)
+    }
+
+    /// Also returns the answer as it was sent, with exactly the fields of the node's version.
+    pub(crate) async fn node_status_with_json(&self) -> Result<(NodeStatus, Value), CallError> {
+        let json: Value = self.try_call("node_status", json!({})).await?;
+        let mut status: NodeStatus = serde_json::from_slice(json.to_string().as_bytes())
+            .map_err(|error| CallError::Rejected { code: None, message: format!("the node has another version: {error}") })?;
+        older_nodes::complete_status(&mut status);
+        Ok((status, json))
+    }
+
+    pub(crate) async fn node_overview(&self) -> Result<Overview, CallError> {
+        self.try_call("node_overview", json!({})).await
+    }
+
+    pub(crate) async fn sync_status(&self) -> Result<SyncStatus, CallError> {
+        self.try_call("sync_status", json!({})).await
+    }
+
+    pub(crate) async fn net_peers(&self) -> Result<Vec<PeerInfo>, CallError> {
+        let mut peers: Vec<PeerInfo> = self.try_call("net_peers", json!({})).await?;
+        for peer in &mut peers {
+            older_nodes::complete_peer(peer);
+        }
+        Ok(peers)
+    }
+
+    /// The answer as it was sent, with exactly the fields of the node's version.
+    pub(crate) async fn net_peers_json(&self) -> Result<Value, CallError> {
+        self.try_call("net_peers", json!({})).await
+    }
+
+    /// The entries that the node has captured, without the server's explanations. `None` if it is too old to keep any.
+    pub(crate) async fn net_messages(&self, peer: &str, after: u64) -> Result<Option<Vec<Entry>>, CallError> {
+        if_known(self.try_call("net_messages", json!({ "peer": peer, "after": after })).await)
+    }
+
+    /// All events, with a `history` line at the end of the current state. Clusters and earlier releases refuse this.
+    pub(crate) async fn events_with_history(&self) -> Result<Subscription, ClientError> {
+        self.subscribe(json!({ "history": true })).await
+    }
+}
+
+/// Commands for a node.
+impl Client {
+    /// Calls a method for its effect alone.
+    async fn execute(&self, method: &str, parameters: Value) -> Result<(), CallError> {
+        self.try_call::<Value>(method, parameters).await.map(drop)
+    }
+
+    pub(crate) async fn node_pay(&self, to: &str, amount: u64, fee: u64) -> Result<(), CallError> {
+        self.execute("node_pay", json!({ "to": to, "amount": amount, "fee": fee })).await
+    }
+
+    /// Replaces the node's own pending payment that has the nonce of this transfer.
+    pub(crate) async fn replace_node_payment(&self, transfer: &Transfer) -> Result<TxId, CallError> {
+        let Transfer { to, amount, fee, nonce, .. } = transfer;
+        self.try_call("node_pay", json!({ "to": to, "amount": amount, "fee": fee, "replaces": nonce })).await
+    }
+
+    pub(crate) async fn mining_mine(&self, blocks: u32) -> Result<(), CallError> {
+        self.execute("mining_mine", json!({ "blocks": blocks })).await
+    }
+
+    pub(crate) async fn net_publish(&self, protocol: &str, kind: &str, data: &str) -> Result<(), CallError> {
+        self.execute("net_publish", json!({ "protocol": protocol, "kind": kind, "data": data })).await
+    }
+
+    pub(crate) async fn net_connect(&self, address: &str) -> Result<(), CallError> {
+        self.execute("net_connect", json!({ "address": address })).await
+    }
+
+    pub(crate) async fn net_forget(&self, address: &str) -> Result<(), CallError> {
+        self.execute("net_forget", json!({ "address": address })).await
+    }
+
+    pub(crate) async fn net_disconnect(&self, peer: &str) -> Result<(), CallError> {
+        self.execute("net_disconnect", json!({ "peer": peer })).await
+    }
+
+    pub(crate) async fn net_ban(&self, peer: &str, duration: Option<Duration>) -> Result<(), CallError> {
+        let seconds = duration.map(|duration| duration.as_secs());
+        self.execute("net_ban", json!({ "peer": peer, "seconds": seconds })).await
+    }
+
+    pub(crate) async fn net_unban(&self, peer: &str) -> Result<(), CallError> {
+        self.execute("net_unban", json!({ "peer": peer })).await
+    }
+}
+
+/// Accounts and payments.
+#[cfg(feature = "wallet")]
+impl Client {
+    pub(crate) async fn chain_account(&self, account: &AccountId) -> Result<AccountInfo, CallError> {
+        self.try_call("chain_account", json!({ "account": account })).await
+    }
+
+    pub(crate) async fn chain_history(&self, account: &AccountId, before: Option<u64>) -> Result<History, CallError> {
+        self.try_call("chain_history", json!({ "account": account, "before": before })).await
+    }
+
+    /// `None` if the node is too old to complete short ids.
+    pub(crate) async fn chain_find(&self, digits: &str) -> Result<Option<Matches>, CallError> {
+        if_known(self.try_call("chain_find", json!({ "id": digits })).await)
+    }
+
+    /// The payments from and to an account that are in no block.
+    pub(crate) async fn chain_payments(&self, account: &AccountId) -> Result<Vec<PaymentInfo>, CallError> {
+        let answer = self.try_call("chain_payments", json!({ "account": account })).await;
+        Ok(if_known(answer)?.unwrap_or_default())
+    }
+
+    /// `None` if the node doesn't know the payment, or is too old to follow payments.
+    pub(crate) async fn chain_payment(&self, id: &str) -> Result<Option<PaymentInfo>, CallError> {
+        let answer = self.try_call("chain_payment", json!({ "id": id })).await;
+        Ok(if_known(answer)?.flatten())
+    }
+
+    /// Like [`Self::chain_payment`], but a node that doesn't follow payments still tells whether this one is pending or in a block.
+    pub(crate) async fn locate_payment(&self, id: &TxId) -> Result<Option<PaymentInfo>, CallError> {
+        if let Some(payment) = self.chain_payment(&id.to_string()).await? {
+            return Ok(Some(payment));
+        }
+        let found: Option<TransactionInfo> = self.try_call("chain_transaction", json!({ "id": id })).await?;
+        Ok(found.map(|transaction| older_nodes::payment(id, transaction)))
+    }
+
+    pub(crate) async fn mempool_transactions(&self) -> Result<Vec<TransferInfo>, CallError> {
+        self.try_call("mempool_transactions", json!({})).await
+    }
+
+    /// Submits a transaction, which may replace a pending one.
+    pub(crate) async fn mempool_submit(&self, transaction: &Transaction) -> Result<(), CallError> {
+        self.execute("mempool_submit", submission(transaction)).await
+    }
+
+    /// Submits a transaction only if it has its sender's next nonce, provided that the node can check that.
+    pub(crate) async fn mempool_submit_next(&self, transaction: &Transaction) -> Result<(), CallError> {
+        let mut parameters = submission(transaction);
+        parameters["only_next_nonce"] = true.into();
+        match self.execute("mempool_submit", parameters).await {
+            Err(error) if older_nodes::cannot_check_nonce(&error) => self.mempool_submit(transaction).await,
+            result => result,
+        }
+    }
+}
+
+#[cfg(feature = "wallet")]
+fn submission(transaction: &Transaction) -> Value {
+    let Transaction { transfer: Transfer { from, to, amount, fee, nonce, .. }, signature } = transaction;
+    json!({ "from": from, "to": to, "amount": amount, "fee": fee, "nonce": nonce, "signature": signature })
+}

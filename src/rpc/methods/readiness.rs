@@ -1,0 +1,61 @@
+//! `node_readiness`: the judgment behind `/ready`, node by node.
+
+use super::Access::Read;
+use super::{Call, NoParameters, Registry, RpcError};
+use rumormill_scenario::state::diagnosis::{self, CatchUp};
+use rumormill_scenario::state::model::{Node, NodeState, Snapshot};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+pub(super) fn add(methods: &mut Registry) {
+    methods.add("node_readiness", Read, "Shows whether each of this server's nodes has caught up.", readiness);
+}
+
+/// Whether a node has caught up.
+#[derive(Debug, Serialize, Deserialize, JsonSchema)]
+pub(crate) struct Readiness {
+    pub name: String,
+    /// `in-sync`, `first`, `alone`, `sync-paused`, `incomplete` or `not-running`.
+    #[schemars(with = "String")]
+    pub catch_up: CatchUp,
+    /// Its sync status in words, or its state if it isn't running.
+    pub summary: String,
+    /// Why it's unusable at any height, as in `node_list`.
+    pub failure: Option<String>,
+    pub height: u64,
+    /// Blocks that it's known to lack.
+    pub missing: u64,
+    /// Seconds since it started, or `null` if it isn't running.
+    pub uptime: Option<u64>,
+    /// Whether it's about to start, unlike a node that is down or joins later.
+    pub starting: bool,
+    /// Whether it's acting as an adversary, which has a chain of its own choosing.
+    pub adversary: bool,
+}
+
+impl Readiness {
+    fn of(snapshot: &Snapshot, node: &Node, joins_later: bool) -> Self {
+        let summary = if node.is_running() { diagnosis::describe_sync(snapshot, node) } else { node.state.into_str().to_owned() };
+        Self {
+            name: node.stable_name().to_owned(),
+            catch_up: CatchUp::of(snapshot, node),
+            summary,
+            failure: diagnosis::disabling_failure(node).map(str::to_owned),
+            height: node.height,
+            missing: node.missing_blocks(),
+            uptime: super::overview::uptime(node, snapshot.clock.elapsed),
+            starting: node.state == NodeState::Starting && !joins_later,
+            adversary: node.adversary.is_some() && !node.is_paused,
+        }
+    }
+
+    pub(crate) fn is_running(&self) -> bool {
+        self.catch_up != CatchUp::NotRunning
+    }
+}
+
+async fn readiness(call: Call<NoParameters>) -> Result<Vec<Readiness>, RpcError> {
+    let run = &call.server.run;
+    let snapshot = run.snapshot();
+    Ok(snapshot.nodes.iter().map(|node| Readiness::of(&snapshot, node, run.is_late(node.index))).collect())
+}
