@@ -59,7 +59,8 @@ const SCENARIO: [&str; 13] = [
 ];
 
 /// The same for `rumormill-ui`.
-const UI: [&str; 11] = ["style", "view_id", "keys", "canvas", "state", "widgets", "input", "panels", "views", "app", "terminal"];
+const UI: [&str; 12] =
+    ["style", "view_id", "keys", "canvas", "state", "widgets", "input", "panels", "views", "stage", "app", "terminal"];
 
 /// The same for the program.
 const PROGRAM: [&str; 17] = [

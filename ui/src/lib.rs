@@ -24,10 +24,11 @@
 //! | `style` | colors and symbols |
 //! | `view_id`, `keys` | the names of the views; the table of key bindings, which drives the dispatch, the footer and the help |
 //! | `canvas` | areas of the screen, and text in them |
-//! | `state` | the snapshot and the selection, and what panels need to draw |
+//! | `state` | the snapshot, the stack of screens and the selection, and what panels need to draw |
 //! | `widgets` | frames, tables, lists and charts |
 //! | `input` | the command line and pop-ups |
 //! | `panels`, `views` | the parts of the views, and the views |
+//! | `stage` | what a demo or a lesson shows in place of the views, with its state and its keys |
 //! | `app` | the dashboard itself: snapshots and inputs in, frames and commands out |
 //! | [`terminal`] | runs the dashboard on a terminal and restores it at the end |
 //!
@@ -41,6 +42,7 @@ mod compat;
 mod input;
 mod keys;
 mod panels;
+mod stage;
 mod state;
 mod style;
 #[cfg(feature = "terminal")]

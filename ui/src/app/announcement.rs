@@ -2,6 +2,7 @@
 
 use super::App;
 use crate::canvas::line_writer::LineWriter;
+use crate::state::location::Overlay;
 use crate::view_id::ViewId;
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
@@ -40,17 +41,17 @@ impl App {
                     parts.push(popup.help.to_owned());
                     parts.extend(popup.warnings.iter().cloned());
                 }
-            } else if self.pages.help.is_some() || self.ui.stage().is_some() && last.view.take().is_some() {
+            } else if self.ui.location.shows(Overlay::Help) || self.ui.stage().is_some() && last.view.take().is_some() {
                 parts.push(plain_text(buf, last.page));
             } else if self.ui.stage().is_some() {
                 parts.push(plain_text(buf, last.messages));
             } else {
-                if last.view != Some(self.pages.current()) {
-                    parts.push(self.pages.current().name().to_owned());
+                if last.view != Some(self.ui.view()) {
+                    parts.push(self.ui.view().name().to_owned());
                 }
                 parts.extend(last.selection.map(|row| plain_text(buf, row)));
                 parts.push(plain_text(buf, last.messages));
-                last.view = Some(self.pages.current());
+                last.view = Some(self.ui.view());
             }
             last.is_asking = self.popup.is_some();
         }

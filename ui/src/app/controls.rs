@@ -1,11 +1,11 @@
 //! For controls outside the dashboard, such as the buttons of a page. Unlike keys, they do the same whatever the user is typing.
 
 use super::App;
-use super::handlers::tampering;
 use crate::input::command_line;
 use crate::input::outcome::Outcome;
 use crate::keys::{Action, InputMode};
-use crate::panels::stage::head::Approach;
+use crate::state::location::Overlay;
+use crate::state::pacing::Approach;
 use rumormill_scenario::state::model::UserCommand;
 
 impl App {
@@ -33,14 +33,13 @@ impl App {
 
     /// The text in the panel `hash`, while that is on the screen. A phone needs a field of the page to show its keyboard.
     pub fn hashed_text(&self) -> Option<&str> {
-        self.shows_hashed_text().then(|| self.ui.hashed.line().text())
+        self.stage.hashed_text(&self.ui)
     }
 
     /// Replaces that text. One that is too long leaves it empty.
     pub fn set_hashed_text(&mut self, text: &str) {
         self.playback.stop_autoplay();
-        tampering::edit_text(Action::EmptyInput, &mut self.ui.hashed);
-        let outcome = tampering::insert_text(text, &mut self.ui.hashed);
+        let outcome = self.stage.set_hashed_text(text);
         self.apply(outcome);
     }
 
@@ -60,14 +59,14 @@ impl App {
     }
 
     fn uncover_page(&mut self) {
-        self.typing.close(&mut self.ui);
+        self.close_input();
         self.popup = None;
-        self.problems = None;
+        self.ui.location.close(Overlay::Problems);
     }
 
     fn applicable(&self) -> impl Iterator<Item = Action> {
         let snapshot = &*self.ui.snapshot;
-        let mode = self.pages.mode(&self.ui);
+        let mode = self.page_mode();
         let is_on_stage = self.is_on_stage();
 
         // The buttons of a story are beside its note, whatever the dashboard shows.

@@ -9,15 +9,14 @@ use super::notices::{Description, Notices};
 use crate::canvas::layout::{self, Size};
 use crate::input::popup::PopUp;
 use crate::keys::InputMode;
-use crate::panels::problems::Problems;
-use crate::panels::stage::head::Pacing;
-use crate::panels::{footer, header, popup, position, stage, story};
-use crate::state::spotlight::Spotlight;
+use crate::panels::{footer, header, popup, position, story};
+use crate::stage::{ShownStage, StageState};
+use crate::state::location::Overlay;
+use crate::state::pacing::Pacing;
 use crate::state::{DrawnFrame, RenderContext};
 use crate::style::glossary;
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
-use rumormill_scenario::preset::Stage;
 
 impl App {
     pub fn draw(&mut self, area: Rect, buf: &mut Buffer) {
@@ -29,16 +28,18 @@ impl App {
         self.pages.keep_focus_visible(&mut self.ui);
 
         let is_tiny = Size::of(area) == Size::Tiny;
-        self.is_tiny = is_tiny;
-        let stage = if is_tiny { None } else { self.ui.stage() };
-        let mut screen = Screen {
+        self.stage.set_room(!is_tiny);
+        let pacing = self.playback.pacing(&self.ui.snapshot);
+        let stage = self.stage.shown(&self.ui, pacing);
+        let mut frame = Frame {
             is_tiny,
             draws_notes: self.draws_notes,
             stage,
+            stage_state: &self.stage,
+            has_footer: !is_tiny || self.is_asking(),
             mode: self.input_mode(),
-            pacing: self.playback.pacing(&self.ui.snapshot),
+            pacing,
             pages: &mut self.pages,
-            problems: self.problems.as_mut(),
             popup: self.popup.as_ref(),
             typing: &self.typing,
             notices: &self.notices,
@@ -52,17 +53,17 @@ impl App {
             hits: &mut self.hits,
             transcript: &mut self.announced.transcript,
             active: true,
-            page_rows: screen.pages.rows,
+            page_rows: frame.pages.rows,
             selection: None,
             last_frame: DrawnFrame::default(),
-            spotlight: spotlight(stage, screen.pacing),
+            spotlight: stage.map(ShownStage::spotlight).unwrap_or_default(),
             buf,
         };
         if ctx.snapshot.nodes.is_empty() {
-            return screen.draw_starting(&mut ctx, area);
+            return frame.draw_starting(&mut ctx, area);
         }
 
-        let areas = screen.draw(&mut ctx, area);
+        let areas = frame.draw(&mut ctx, area);
         self.pages.rows = ctx.page_rows;
         self.announced.selection = ctx.selection;
         self.announced.page = areas.page;
@@ -70,24 +71,18 @@ impl App {
     }
 }
 
-/// A note's values are those of its moment, so the picture has them only while it stands still.
-fn spotlight(stage: Option<&Stage>, pacing: Pacing) -> Spotlight<'_> {
-    match stage {
-        Some(stage) if pacing.is_waiting => Spotlight::new(&stage.mentions),
-        _ => Spotlight::default(),
-    }
-}
-
 /// What one frame shows.
-struct Screen<'a> {
+struct Frame<'a> {
     is_tiny: bool,
     draws_notes: bool,
     /// The stage, if it is drawn in place of the views.
-    stage: Option<&'a Stage>,
+    stage: Option<ShownStage<'a>>,
+    /// Its keys also work on a screen that has no room for it.
+    stage_state: &'a StageState,
+    has_footer: bool,
     mode: InputMode,
     pacing: Pacing,
     pages: &'a mut Pages,
-    problems: Option<&'a mut Problems>,
     popup: Option<&'a PopUp>,
     typing: &'a Typing,
     notices: &'a Notices,
@@ -100,13 +95,12 @@ struct Areas {
     keys: Rect,
 }
 
-impl Screen<'_> {
+impl Frame<'_> {
     /// Before the run has any node.
     fn draw_starting(&mut self, ctx: &mut RenderContext<'_>, area: Rect) {
         footer::starting(ctx, area);
-        let current = self.pages.current();
-        if let Some(help) = &mut self.pages.help {
-            help.draw(ctx, layout::top(area, 1).1, current);
+        if ctx.ui.location.shows(Overlay::Help) {
+            self.pages.help.draw(ctx, layout::top(area, 1).1, ctx.ui.view());
         }
     }
 
@@ -116,15 +110,17 @@ impl Screen<'_> {
         areas.page = self.draw_note(ctx, areas.page);
 
         self.draw_page(ctx, areas.page);
-        if let Some(problems) = &mut self.problems {
+        if ctx.ui.location.shows(Overlay::Problems) {
             ctx.selection = None;
-            problems.draw(ctx, areas.page);
+            self.pages.problems.draw(ctx, areas.page);
         }
 
         self.draw_messages(ctx, areas.messages);
         if self.typing.is_active() {
             self.typing.draw(ctx, areas.keys, areas.page, self.mode);
-        } else if self.has_footer() {
+        } else if self.has_footer && StageState::has_keys(self.mode) {
+            self.stage_state.draw_keys(ctx, areas.keys, self.mode);
+        } else if self.has_footer {
             footer::keys(ctx, areas.keys, self.mode, self.popup);
         }
         if let Some(popup) = self.popup {
@@ -133,12 +129,8 @@ impl Screen<'_> {
         areas
     }
 
-    const fn has_footer(&self) -> bool {
-        !self.is_tiny || self.typing.is_active() || self.popup.is_some()
-    }
-
     fn divide(&self, body: Rect) -> Areas {
-        let (rest, keys) = layout::bottom(body, u16::from(self.has_footer()));
+        let (rest, keys) = layout::bottom(body, u16::from(self.has_footer));
         let (page, messages) = layout::bottom(rest, u16::from(!self.is_tiny));
         Areas { page, messages, keys }
     }
@@ -147,7 +139,7 @@ impl Screen<'_> {
     fn draw_header(&self, ctx: &mut RenderContext<'_>, area: Rect) -> Rect {
         let (status, mut rest) = layout::top(area, 1);
         match self.stage {
-            Some(shown) => stage::head::title(ctx, status, shown, self.pacing),
+            Some(stage) => stage.draw_title(ctx, status),
             None => header::draw(ctx, status, self.pacing.is_frozen, self.pacing.age),
         }
         if self.is_tiny {
@@ -156,7 +148,7 @@ impl Screen<'_> {
 
         if self.stage.is_none() {
             let (tabs, below) = layout::top(rest, 1);
-            header::tabs(ctx, tabs, self.pages.current());
+            header::tabs(ctx, tabs, ctx.ui.view());
             rest = header::networks(ctx, below);
             rest = story::headline(ctx, rest);
         }
@@ -177,19 +169,18 @@ impl Screen<'_> {
             return page;
         }
         match self.stage {
-            Some(shown) => stage::head::note(ctx, page, shown, self.pacing),
-            None => story::note(ctx, page, self.pages.current(), self.pacing.age.is_some()),
+            Some(stage) => stage.draw_note(ctx, page),
+            None => story::note(ctx, page, ctx.ui.view(), self.pacing.age.is_some()),
         }
     }
 
     fn draw_page(&mut self, ctx: &mut RenderContext<'_>, page: Rect) {
-        let current = self.pages.current();
-        if let Some(help) = &mut self.pages.help {
-            return help.draw(ctx, page, current);
+        if ctx.ui.location.shows(Overlay::Help) {
+            return self.pages.help.draw(ctx, page, ctx.ui.view());
         }
 
         match self.stage {
-            Some(shown) => stage::draw(ctx, page, shown),
+            Some(stage) => stage.draw_panels(ctx, page),
             None => self.pages.view(ctx.ui).draw(ctx, page),
         }
         if !self.is_tiny
@@ -201,31 +192,20 @@ impl Screen<'_> {
 
     fn draw_messages(&mut self, ctx: &mut RenderContext<'_>, line: Rect) {
         let notice = self.notices.line(ctx.snapshot);
-        if notice.is_none() && self.pages.help.is_none() && !ctx.spotlight.missing().is_empty() {
-            return stage::leftovers::draw(ctx, line);
-        }
-
-        // A browser page offers it as a link.
-        if let Some(shown) = self.stage
-            && shown.sequel.is_some()
-            && shown.end.is_some()
-            && self.pacing.is_waiting
-            && self.draws_notes
-            && notice.is_none()
-        {
-            return stage::head::draw_sequel(ctx, layout::inset(line), shown);
+        if notice.is_none() && self.stage.is_some_and(|stage| stage.draw_remark(ctx, line, self.draws_notes)) {
+            return;
         }
 
         let explanation = self.explanation(ctx);
         // The problems of a demo are its subject, and its note explains them.
-        let shows_problem = self.problems.is_none() && self.stage.is_none();
-        let view = shows_problem.then_some(self.pages.current());
+        let shows_problem = !ctx.ui.location.shows(Overlay::Problems) && self.stage.is_none();
+        let view = shows_problem.then_some(ctx.ui.view());
         footer::messages(ctx, line, notice, explanation.as_deref(), view);
     }
 
     /// What the word in a newly selected row means.
     fn explanation(&mut self, ctx: &RenderContext<'_>) -> Option<String> {
-        if self.pages.help.is_some() || !self.notices.explains_selection() {
+        if ctx.ui.location.shows(Overlay::Help) || !self.notices.explains_selection() {
             return None;
         }
         let (name, word) = self.pages.view(ctx.ui).explained(ctx)?;

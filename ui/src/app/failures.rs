@@ -1,7 +1,9 @@
 //! Decides whether the dashboard stops at a failure of its run, and where it shows it.
 
+use crate::input::outcome::Outcome;
 use crate::keys::{Action, KeyMap};
 use crate::state::UiState;
+use crate::state::location::Screen;
 use crate::style::glyphs::GlyphSet;
 use crate::view_id::ViewId;
 use rumormill_scenario::state::model::{ClockMode, Snapshot};
@@ -48,9 +50,8 @@ impl Failures {
     }
 }
 
-/// The view that shows failures. Closes whatever would cover its diagram.
-pub(super) fn choose_view(ui: &mut UiState) -> ViewId {
-    ui.traced = None;
-    ui.lists_relays = false;
-    if ui.snapshot.sequence.is_some() { ViewId::Messages } else { ViewId::Faults }
+/// Opens the view that shows failures, without anything that would cover them there.
+pub(super) fn open_view(ui: &UiState) -> Outcome {
+    let view = if ui.snapshot.sequence.is_some() { ViewId::Messages } else { ViewId::Faults };
+    if view == ui.view() { Outcome::Switch(Screen::View(view)) } else { Outcome::open_view(view) }
 }

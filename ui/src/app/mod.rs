@@ -20,10 +20,11 @@ pub(crate) mod options;
 mod route;
 mod story;
 
+use crate::input::outcome::Outcome;
 use crate::input::popup::PopUp;
 use crate::keys::KeyMap;
-use crate::panels::problems::Problems;
-use crate::state::chain_copy::ChainCopy;
+use crate::stage::StageState;
+use crate::state::location::{Overlay, Screen};
 use crate::state::spread::Spread;
 use crate::state::{Hit, UiState};
 use crate::style::glyphs::Glyphs;
@@ -32,7 +33,7 @@ use crate::view_id::ViewId;
 use announcement::Announced;
 pub use announcement::plain_text;
 use failures::Failures;
-use handlers::pages::{Pages, WayBack};
+use handlers::pages::{self, Pages};
 use handlers::playback::{self, Playback};
 use handlers::run::Listener;
 use handlers::typing::Typing;
@@ -52,14 +53,13 @@ pub struct App {
     keys: KeyMap,
     draws_notes: bool,
 
-    /// The shown snapshot and the selection.
+    /// The shown snapshot, the location and the selection.
     ui: UiState,
     pages: Pages,
+    stage: StageState,
     playback: Playback,
     typing: Typing,
     popup: Option<PopUp>,
-    /// The list of problems while it is open.
-    problems: Option<Problems>,
     notices: Notices,
     story: Story,
     failures: Failures,
@@ -67,8 +67,6 @@ pub struct App {
 
     /// The areas of the last frame that react to the mouse.
     hits: Vec<(Rect, Hit)>,
-    /// The last frame had no room for a stage.
-    is_tiny: bool,
     announced: Announced,
 
     /// What autoplay wants the run to do, until it is taken.
@@ -109,15 +107,14 @@ impl App {
         let is_first = self.ui.snapshot.nodes.is_empty();
         self.notices.age(&self.ui, &snapshot);
         self.playback.age_requests();
-        // Whoever runs a protocol on a demo's cluster wants to see that, which only the views show.
-        self.ui.has_left_stage |= snapshot.sequence.is_some() && self.ui.snapshot.sequence.is_none();
+        self.stage.prepare_for(&snapshot, &mut self.ui);
         if playback::starts_over(&self.ui.snapshot, &snapshot) {
             self.ui.spread = Spread::default();
         }
         self.ui.show(snapshot);
 
-        if is_first && self.pages.has_nothing_to_compare(&self.ui) {
-            self.open(ViewId::Node, WayBack::Forget);
+        if is_first && pages::has_nothing_to_compare(&self.ui) {
+            self.apply(Outcome::Switch(Screen::View(ViewId::Node)));
         }
         self.follow_story();
         self.follow_failures();
@@ -130,9 +127,6 @@ impl App {
             let outcome = self.story.play(&moment.scene, &mut self.ui);
             self.apply(outcome);
         }
-
-        // A stage that begins later does not replace the view that somebody has chosen.
-        self.ui.has_left_stage |= snapshot.stage.is_some() && self.pages.current() != ViewId::Cluster;
     }
 
     /// Opens the failure that the shown snapshot adds, unless that would interrupt somebody who types.
@@ -142,31 +136,29 @@ impl App {
             return;
         }
 
-        self.problems = None;
-        let view = failures::choose_view(&mut self.ui);
-        self.open(view, WayBack::Remember);
-        self.pages.show_failure(&mut self.ui);
+        self.ui.location.close(Overlay::Problems);
+        self.apply(failures::open_view(&self.ui));
+        self.pages.view(&self.ui).show_failure(&mut self.ui);
         self.playback.set_frozen(halt == failures::Halt::Screen);
         self.notices.replace_all(halt.message(&self.ui.snapshot, &self.keys, self.glyphs.set));
     }
 
     /// Whether a pop-up or a text input is open.
-    const fn is_asking(&self) -> bool {
-        self.popup.is_some() || self.typing.is_active()
+    fn is_asking(&self) -> bool {
+        self.popup.is_some() || self.typing.is_active() || self.stage.is_asking()
     }
 
     /// Lets time pass on the screen, for what moves there. Returns whether the screen changes.
     pub fn animate(&mut self, by: Duration) -> bool {
         let has_advanced = self.advance_autoplay(by);
-        let has_mined = self.ui.shown_copy_mut().is_some_and(|copy| copy.advance(by));
-        let has_hashed = self.shows_hashed_text() && self.ui.hashed.advance(by);
+        let has_mined = self.stage.animate(by, &self.ui);
         let has_spread = self.shows_movement() && self.ui.spread.advance(&self.ui.snapshot, by);
-        has_advanced || has_mined || has_hashed || has_spread
+        has_advanced || has_mined || has_spread
     }
 
     /// Returns whether the screen changes.
     fn advance_autoplay(&mut self, by: Duration) -> bool {
-        if self.pages.help.is_some() || self.is_asking() {
+        if self.ui.location.shows(Overlay::Help) || self.is_asking() {
             return false;
         }
 
@@ -177,14 +169,12 @@ impl App {
 
     /// Whether something moves on the screen.
     pub fn is_animated(&self) -> bool {
-        let mines_copy = self.ui.shown_copy().is_some_and(ChainCopy::is_mining);
-        let mines_text = self.shows_hashed_text() && self.ui.hashed.is_mining();
-        self.shows_movement() && self.ui.spread.is_running() || mines_copy || mines_text
+        self.shows_movement() && self.ui.spread.is_running() || self.stage.is_animated(&self.ui)
     }
 
     /// Only the topology moves, which is in the first view.
     fn shows_movement(&self) -> bool {
-        self.pages.current() == ViewId::Cluster && self.pages.help.is_none() && !self.playback.is_frozen()
+        self.ui.view() == ViewId::Cluster && !self.ui.location.shows(Overlay::Help) && !self.playback.is_frozen()
     }
 
     /// Whether the picture stands still at a note until somebody goes on.

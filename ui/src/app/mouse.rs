@@ -3,6 +3,7 @@
 use super::App;
 use crate::keys::Action;
 use crate::state::Hit;
+use crate::state::location::Overlay;
 use rumormill_scenario::state::model::UserCommand;
 
 /// Rows that the mouse wheel scrolls by.
@@ -18,11 +19,13 @@ impl App {
             }
             _ if self.popup.is_some() => {}
             Hit::Tab(view) => return self.act(Action::Show(view)),
-            Hit::Node(_) | Hit::Link(..) | Hit::Column(_) | Hit::Row(_) if self.problems.is_some() => self.problems = None,
+            Hit::Node(_) | Hit::Link(..) | Hit::Column(_) | Hit::Row(_) if self.ui.location.shows(Overlay::Problems) => {
+                self.ui.location.pop()
+            }
             Hit::Node(index) => self.ui.select_node(index),
             Hit::Link(from, to) => {
                 self.ui.select_node(from);
-                self.ui.link_to = Some(to);
+                self.ui.here_mut().link_to = Some(to);
             }
             Hit::Column(column) => {
                 if let Some(table) = self.pages.view(&self.ui).table(&self.ui) {
@@ -30,18 +33,12 @@ impl App {
                     self.notices.message = table.explanation();
                 }
             }
-            Hit::Row(position) if self.ui.shown_copy().is_some() => {
-                self.typing.close(&mut self.ui);
-                if let Some(copy) = self.ui.shown_copy_mut() {
-                    copy.select(position);
-                }
+            Hit::Row(position) if self.stage.has_rows(&self.ui) => {
+                self.close_input();
+                self.stage.select(position);
             }
             Hit::Row(row) => self.pages.view(&self.ui).select(&mut self.ui, row),
-            Hit::Problem(position) => {
-                if let Some(list) = &mut self.problems {
-                    list.select(position, &self.ui);
-                }
-            }
+            Hit::Problem(position) => self.pages.problems.select(position, &self.ui),
             Hit::Action(_) | Hit::Field(_) | Hit::Panel(_) => {}
         }
         None
@@ -56,8 +53,8 @@ impl App {
     fn focus_at(&mut self, position: (u16, u16)) {
         match (self.hit_at(position, |hit| matches!(hit, Hit::Field(_) | Hit::Panel(_))), &mut self.popup) {
             (Some(Hit::Field(field)), Some(popup)) if field < popup.fields.len() => popup.selected = field,
-            (Some(Hit::Panel(panel)), None) if self.pages.help.is_none() && self.problems.is_none() => {
-                self.ui.focus = panel;
+            (Some(Hit::Panel(panel)), None) if !self.ui.location.is_covered() => {
+                self.ui.set_focus(panel);
                 self.pages.view(&self.ui).focused(&mut self.ui);
             }
             _ => {}

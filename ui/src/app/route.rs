@@ -1,17 +1,21 @@
 //! The way of a key to its effect:
 //!
 //! 1. `handle_key` looks up its [`Action`] among the bindings of the current [`InputMode`].
-//! 2. `route` passes that to the [`Handler`] for what it acts on, together with the state that this handler needs.
+//! 2. `route` passes that to the [`Handler`] for what it acts on, together with the state that this handler needs. A stage
+//!    takes its own keys first.
 //! 3. `apply` carries out the handler's [`Outcome`], which may be a command for the run.
 //! 4. `finish` prepares the screen for the result of that command, and returns it.
 
 use super::App;
-use super::handlers::pages::WayBack;
+use super::handlers::pages::Pages;
 use super::handlers::problems::{self, Purpose};
-use super::handlers::{Handler, contents, help, popup, run, table, tampering};
+use super::handlers::{Handler, contents, help, popup, run, table};
 use crate::input::outcome::Outcome;
 use crate::keys::{Action, Input, InputMode, Key, KeyCode};
 use crate::panels::problems::Problems;
+use crate::stage;
+use crate::state::UiState;
+use crate::state::location::{Location, Overlay};
 use crate::view_id::ViewId;
 use rumormill_scenario::state::model::UserCommand;
 
@@ -47,18 +51,16 @@ impl App {
             if popup.takes_text() { InputMode::Form } else { InputMode::PopUp }
         } else if let Some(mode) = self.typing.mode() {
             mode
-        } else if self.problems.is_some() {
+        } else if self.ui.location.shows(Overlay::Problems) {
             InputMode::View(problems::home(&self.ui.snapshot))
-        } else if self.ui.hashed.is_typing && self.shows_hashed_text() {
-            InputMode::HashedText
         } else {
-            self.pages.mode(&self.ui)
+            self.stage.text_mode(&self.ui).unwrap_or_else(|| self.page_mode())
         }
     }
 
-    /// A text that nobody sees must not take the keys.
-    pub(super) const fn shows_hashed_text(&self) -> bool {
-        self.ui.shows_hashed_text() && self.pages.help.is_none() && !self.is_tiny
+    /// Which keys work while nothing floats above the page.
+    pub(super) fn page_mode(&self) -> InputMode {
+        if self.ui.location.shows(Overlay::Help) { InputMode::Help } else { self.ui.screen_mode() }
     }
 
     fn handle_key(&mut self, key: Key) -> Option<UserCommand> {
@@ -90,11 +92,12 @@ impl App {
     }
 
     fn insert(&mut self, text: &str) -> Option<UserCommand> {
-        let outcome = if self.input_mode() == InputMode::HashedText {
-            self.playback.stop_autoplay();
-            tampering::insert_text(text, &mut self.ui.hashed)
-        } else {
-            self.typing.insert(text, &mut self.pages, &mut self.ui)
+        let outcome = match self.stage.insert(text, self.input_mode()) {
+            Some(outcome) => {
+                self.playback.stop_autoplay();
+                outcome
+            }
+            None => self.typing.insert(text, &mut self.pages, &self.ui),
         };
         self.apply(outcome)
     }
@@ -129,23 +132,25 @@ impl App {
     }
 
     pub(super) fn perform(&mut self, action: Action) -> Option<UserCommand> {
-        if let Some(list) = self.problems.take() {
-            return self.perform_over_problems(list, action);
-        }
-
-        let outcome = self.route(action);
+        let outcome =
+            if self.ui.location.shows(Overlay::Problems) { self.route_over_problems(action) } else { self.route(action) };
         self.apply(outcome)
     }
 
     fn route(&mut self, action: Action) -> Outcome {
         let mode = self.input_mode();
-        let Self { ui, pages, playback, typing, notices, story, .. } = self;
-        let handler = Handler::of(action, mode, ui);
-        if !matches!(handler, Handler::Tampering | Handler::Hashing) {
-            story.note_action(action, mode, ui);
+        let Self { ui, pages, stage, playback, typing, notices, story, .. } = self;
+        if let Some(outcome) = stage.experiment(action, mode, ui) {
+            // Whoever experiments needs more time than the note takes to read.
+            playback.stop_autoplay();
+            return outcome;
+        }
+        if let Some(outcome) = stage::enter_or_leave(action, mode, ui) {
+            return outcome;
         }
 
-        match handler {
+        story.note_action(action);
+        match Handler::of(action, mode) {
             Handler::Run => run::perform(action, pages.view(ui), ui),
             Handler::Playback => playback.perform(action, ui),
             Handler::Pages => pages.perform(action, ui),
@@ -159,56 +164,42 @@ impl App {
                 notices.explain_selection();
                 pages.move_selection(action, ui)
             }
-            Handler::Tampering => {
-                // Whoever experiments needs more time than the note takes to read.
-                playback.stop_autoplay();
-                tampering::perform(action, typing, ui)
-            }
-            Handler::Hashing => {
-                playback.stop_autoplay();
-                tampering::edit_text(action, &mut ui.hashed)
-            }
             Handler::Problems => {
-                pages.help = None;
-                self.problems = Some(Problems::default());
+                pages.problems = Problems::default();
+                ui.location.cover(Overlay::Problems);
                 Outcome::Nothing
             }
             Handler::Nobody => Outcome::Nothing,
         }
     }
 
-    /// The list is taken out of `self.problems` meanwhile, so that an action can go on to its usual handler.
-    fn perform_over_problems(&mut self, mut list: Problems, action: Action) -> Option<UserCommand> {
-        let outcome = match Purpose::of(action) {
-            Purpose::Close => return None,
-            Purpose::List => problems::perform(action, &mut list, self.pages.rows, &self.ui),
-            Purpose::Elsewhere => Outcome::Perform(action),
-            Purpose::Subject => {
-                let selected = list.selected(&self.ui).cloned();
-                self.open(problems::home(&self.ui.snapshot), WayBack::Remember);
-                let action = problems::select_subject(selected.as_ref(), action, &mut self.ui);
-                return self.perform(action);
+    fn route_over_problems(&mut self, action: Action) -> Outcome {
+        match Purpose::of(action) {
+            Purpose::Close => {
+                self.ui.location.pop();
+                Outcome::Nothing
             }
-        };
-
-        let command = self.apply(outcome);
-        self.problems = Some(list);
-        command
+            Purpose::List => problems::perform(action, &mut self.pages.problems, self.pages.rows, &self.ui),
+            Purpose::Elsewhere => self.route(action),
+            Purpose::Subject => {
+                let selected = self.pages.problems.selected(&self.ui).cloned();
+                self.ui.location.pop();
+                self.apply(Outcome::open_view(problems::home(&self.ui.snapshot)));
+                Outcome::Perform(problems::select_subject(selected.as_ref(), action, &mut self.ui))
+            }
+        }
     }
 
     /// Returns the command for the run, if that is the outcome.
     pub(super) fn apply(&mut self, outcome: Outcome) -> Option<UserCommand> {
         match outcome {
             Outcome::Nothing => {}
-            Outcome::Open(view) => self.open(view, WayBack::Remember),
-            Outcome::Switch(view) => self.open(view, WayBack::Keep),
-            Outcome::Stage => self.open_stage(),
+            Outcome::Open(screen) => return self.navigate(|pages, ui| pages.open(screen, ui)),
+            Outcome::Switch(screen) => return self.navigate(|pages, ui| pages.switch(screen, ui)),
+            Outcome::Leave => return self.navigate(|pages, ui| pages.leave(Location::pop, ui)),
+            Outcome::LeaveAll => return self.navigate(|pages, ui| pages.leave(Location::pop_all, ui)),
             Outcome::Back => {
                 let next = self.pages.back(&mut self.ui);
-                return self.apply(next);
-            }
-            Outcome::Leave => {
-                let next = self.pages.leave(&self.ui);
                 return self.apply(next);
             }
             Outcome::Show(snapshot) => self.show(snapshot),
@@ -224,23 +215,33 @@ impl App {
         None
     }
 
-    pub(super) fn open(&mut self, view: ViewId, way_back: WayBack) {
-        self.typing.close(&mut self.ui);
-        if let Err(reason) = self.pages.open(view, way_back, &mut self.ui) {
-            self.notices.message = Some(reason);
+    /// Goes to another screen. The text input and the help were about the one that is left.
+    fn navigate(&mut self, go: impl FnOnce(&mut Pages, &mut UiState) -> Outcome) -> Option<UserCommand> {
+        self.close_input();
+        self.ui.location.close(Overlay::Help);
+
+        let left = self.ui.view();
+        let outcome = go(&mut self.pages, &mut self.ui);
+        self.story.note_location(&self.ui);
+        // The topology doesn't play what has happened while it was out of sight.
+        if left != ViewId::Cluster && self.ui.view() == ViewId::Cluster {
+            self.ui.spread.skip(&self.ui.snapshot);
         }
+        self.apply(outcome)
     }
 
-    /// The first view is behind the stage, so that its keys work there.
-    fn open_stage(&mut self) {
-        self.open(ViewId::Cluster, WayBack::Forget);
-        self.story.return_to_stage(&mut self.ui);
+    pub(super) fn close_input(&mut self) {
+        self.typing.close();
+        self.stage.close_input();
     }
 
     /// Returns what the run has to do after an input: its command, or else a change of the link that the user listens to.
     pub(super) fn finish(&mut self, command: Option<UserCommand>) -> Option<UserCommand> {
         let command = command.map(|command| run::with_known_address(command, &self.ui));
         if let Some(command) = &command {
+            if run::uses_up_marks(command) {
+                self.ui.location.clear_marks();
+            }
             self.notices.await_result(command);
             self.show_present();
         }
@@ -250,7 +251,7 @@ impl App {
 
     fn follow_listening(&mut self) -> Option<UserCommand> {
         let command = self.listener.update(&self.ui)?;
-        if self.ui.listening.is_some() {
+        if self.ui.listening().is_some() {
             self.show_present();
         }
         Some(command)

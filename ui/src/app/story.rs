@@ -3,7 +3,7 @@
 //! The story does until the user opens something, and again once the user lets the run go on or returns to the stage.
 
 use crate::input::outcome::Outcome;
-use crate::keys::{Action, InputMode};
+use crate::keys::Action;
 use crate::state::UiState;
 use crate::view_id::ViewId;
 use rumormill_scenario::state::model::Snapshot;
@@ -37,33 +37,29 @@ impl Story {
 
         if let Some(view) = scene.view.as_deref().and_then(ViewId::find) {
             self.returns_to_stage |= ui.stage().is_some();
-            Outcome::Open(view)
+            Outcome::open_view(view)
         } else if !scene.stage.is_empty() && self.returns_to_stage {
-            Outcome::Stage
+            Outcome::LeaveAll
         } else {
             Outcome::Nothing
         }
     }
 
     /// Notes what an action says about the user's wishes, before its handler performs it.
-    pub(super) fn note_action(&mut self, action: Action, mode: InputMode, ui: &mut UiState) {
+    pub(super) const fn note_action(&mut self, action: Action) {
         use Action::*;
         match action {
             Show(_) | NextView | PreviousView | Enter => self.has_own_view = true,
             Pause | NextStep => self.has_own_view = false,
-            // These change only the view behind the stage, so they uncover it.
-            Topology | Ranking | Metric | Sort | Reverse | Columns | Filter | NextPanel | PreviousPanel | Enlarge => {
-                ui.has_left_stage |= mode == InputMode::Stage;
-            }
             _ => {}
         }
     }
 
-    pub(super) const fn return_to_stage(&mut self, ui: &mut UiState) {
-        self.returns_to_stage = false;
-        self.has_own_view = false;
-        ui.has_left_stage = false;
-        ui.focus = 0;
-        ui.enlarged = false;
+    /// The story takes over again whenever a move ends on the stage.
+    pub(super) fn note_location(&mut self, ui: &UiState) {
+        if ui.stage().is_some() {
+            self.returns_to_stage = false;
+            self.has_own_view = false;
+        }
     }
 }

@@ -9,6 +9,7 @@ use crate::canvas::layout;
 use crate::canvas::line_writer::width;
 use crate::keys::{Action, Requires};
 use crate::state::input_line::InputLine;
+use crate::state::location::Screen;
 use crate::state::{RenderContext, UiState};
 use crate::view_id::ViewId;
 use ratatui::layout::Rect;
@@ -245,7 +246,7 @@ pub(crate) fn run(text: &str, ui: &mut UiState) -> Result<Outcome, String> {
             (effect, ..) => return effect,
         });
     }
-    let open = |view| Ok(Outcome::Open(view));
+    let open = |view| Ok(Outcome::open_view(view));
     if !words.is_empty() {
         return Err(format!("unknown command '{first}'; press Tab to list all commands"));
     }
@@ -264,8 +265,7 @@ pub(crate) fn run(text: &str, ui: &mut UiState) -> Result<Outcome, String> {
         return open(ViewId::Peers);
     }
     if let Some(block) = find_block(first, ui).map(|block| block.id.clone()) {
-        ui.block = Some(block);
-        return open(ViewId::Chain);
+        return Ok(Outcome::Open(Screen::ChainAt(block)));
     }
     Err(format!("there is no command, view, node, peer or block '{first}'"))
 }
@@ -473,7 +473,7 @@ mod tests {
     fn names_lead_to_nodes_peers_blocks_and_views() {
         let mut ui = ui();
         let mut open = |text: &str| match run(text, &mut ui) {
-            Ok(Outcome::Open(view)) => (view, ui.node),
+            Ok(Outcome::Open(screen)) => (screen.view(), ui.node),
             other => panic!("{text}: {other:?}"),
         };
         assert_eq!(open("n7"), (ViewId::Node, 7));
@@ -481,7 +481,7 @@ mod tests {
         assert_eq!(open("127.0.0.1:8082"), (ViewId::Node, 2));
         let mut ui = self::ui();
         Arc::make_mut(&mut ui.snapshot).nodes[0].peers[0].name = "other".into();
-        assert_eq!(run("other", &mut ui), Ok(Outcome::Open(ViewId::Peers)));
+        assert_eq!(run("other", &mut ui), Ok(Outcome::open_view(ViewId::Peers)));
         assert_eq!(ui.peer.as_ref(), Some(&ui.snapshot.nodes[0].peers[0].id));
     }
 

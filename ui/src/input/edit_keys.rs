@@ -20,8 +20,8 @@ pub(super) fn add_node(ui: &UiState, peers: impl IntoIterator<Item = u32>) -> Fa
 pub(crate) fn outcome(action: Action, ui: &UiState) -> Outcome {
     let (snapshot, node) = (&*ui.snapshot, ui.node);
     let name = |node| snapshot.node_name(node);
-    let marked = || ui.marked.iter().copied().filter(|other| *other != node && snapshot.node(*other).is_some());
-    let other = ui.link_to.or_else(|| marked().next());
+    let marked = || ui.here().marked.iter().copied().filter(|other| *other != node && snapshot.node(*other).is_some());
+    let other = ui.here().link_to.or_else(|| marked().next());
     let send = |fault| Outcome::Send(UserCommand::inject(fault, None));
     let prompt = |title, fault| Outcome::Prompt(PopUp::new(title, UserCommand::inject(fault, None)));
     match (action, other) {

@@ -76,7 +76,7 @@ pub(crate) fn outcome(action: Action, ui: &UiState, link: Result<Option<u32>, St
 /// Separates the marked nodes, or else the selected one, from the others.
 fn partition(ui: &UiState, selected: u32) -> Outcome {
     let snapshot = &*ui.snapshot;
-    let mut group: Vec<u32> = ui.marked.iter().copied().filter(|index| snapshot.node(*index).is_some()).collect();
+    let mut group: Vec<u32> = ui.here().marked.iter().copied().filter(|index| snapshot.node(*index).is_some()).collect();
     if group.is_empty() {
         group.push(selected);
     }
@@ -172,11 +172,11 @@ mod tests {
         let (title, command) = prompt(outcome(Action::Partition, &ui, Ok(None)));
         assert_eq!(title, "Separate n5 from the rest");
         assert_eq!(command, UserCommand::inject(Fault::separate([5]), LINK_FAULT));
-        ui.marked.extend([0, 7, 1, 99]);
+        ui.here_mut().marked.extend([0, 7, 1, 99]);
         let (title, command) = prompt(outcome(Action::Partition, &ui, Ok(None)));
         assert_eq!(title, "Separate n0, n1, n7 from the rest");
         assert_eq!(command, UserCommand::inject(Fault::separate([0, 1, 7]), LINK_FAULT));
-        ui.marked.extend(0..8);
+        ui.here_mut().marked.extend(0..8);
         assert!(rejection(outcome(Action::Partition, &ui, Ok(None))).contains("v unmarks a node"));
     }
 

@@ -74,17 +74,17 @@ pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, block: &ChainBlock, 
     draw_transactions(ctx, below, block, scroll);
 }
 
-pub(super) fn leading_zeros(hash: &str) -> usize {
+pub(crate) fn leading_zeros(hash: &str) -> usize {
     hash.bytes().take_while(|digit| *digit == b'0').count()
 }
 
 /// The highest hash that a block with proof of work may have.
-pub(super) fn target(block: &ChainBlock) -> Option<String> {
+pub(crate) fn target(block: &ChainBlock) -> Option<String> {
     block.header?.nonce.and(block.target()).map(|target| target.to_string())
 }
 
 /// Writes a hash into some columns, so that its leading zeros stand out.
-pub(super) fn put_hash(writer: &mut LineWriter<'_>, theme: &Theme, hash: &str, columns: usize) {
+pub(crate) fn put_hash(writer: &mut LineWriter<'_>, theme: &Theme, hash: &str, columns: usize) {
     let (zeros, rest) = hash.split_at(leading_zeros(hash).min(columns));
     writer.put(zeros, theme.ok.bold()).left(columns - zeros.len(), rest, theme.text);
 }

@@ -68,7 +68,7 @@ pub(crate) fn main_chain(snapshot: &Snapshot, node: &Node) -> Vec<bool> {
     main_chain
 }
 
-/// The block tree, the newest block first. The selected block is in the [`UiState`].
+/// The block tree, the newest block first.
 #[derive(Default)]
 pub(crate) struct Chain {
     pub filter: String,
@@ -83,7 +83,7 @@ impl Chain {
             [&block.id, &block.miner].into_iter().any(|text| contains(text, &self.filter))
                 || contains(&block.height.to_string(), &self.filter)
         };
-        let main_chain = ui.selected_node().filter(|_| ui.one_node).map(|node| main_chain(snapshot, node));
+        let main_chain = ui.selected_node().filter(|_| ui.here().one_node).map(|node| main_chain(snapshot, node));
         let is_shown = |(position, block): &(usize, &ChainBlock)| {
             main_chain.as_ref().is_none_or(|chain| chain[*position]) && (self.filter.is_empty() || matches(block))
         };
@@ -92,21 +92,21 @@ impl Chain {
 
     pub(crate) fn selected<'a>(&self, ui: &'a UiState) -> Option<&'a ChainBlock> {
         let matching = self.matching(ui);
-        let mut cursor = self.cursor.clone();
-        cursor.selected.clone_from(&ui.block);
-        matching.get(cursor.position(&matching, id)).map(|(_, block)| *block)
+        matching.get(self.cursor.position(&matching, id)).map(|(_, block)| *block)
     }
 
-    pub(crate) fn step(&mut self, ui: &mut UiState, by: isize) {
-        self.cursor.selected = ui.block.take();
+    pub(crate) fn step(&mut self, ui: &UiState, by: isize) {
         self.cursor.step(by, &self.matching(ui), id);
-        ui.block.clone_from(&self.cursor.selected);
+    }
+
+    /// Selects the block with a short id, or else always the newest one.
+    pub(crate) fn select_id(&mut self, id: Option<String>) {
+        self.cursor.selected = id;
     }
 
     /// Selects the block in a row.
-    pub(crate) fn select(&mut self, ui: &mut UiState, row: usize) {
+    pub(crate) fn select(&mut self, ui: &UiState, row: usize) {
         self.cursor.select(row, &self.matching(ui), id);
-        ui.block.clone_from(&self.cursor.selected);
     }
 
     pub(crate) fn draw(&mut self, ctx: &mut RenderContext<'_>, area: Rect) {
@@ -114,7 +114,6 @@ impl Chain {
         let (blocks, matching) = (&snapshot.chain, self.matching(ctx.ui));
         let header_height = u16::from(area.height > 3);
         let rows = area.height.saturating_sub(Size::of(ctx.buf.area).border_rows() + header_height);
-        self.cursor.selected.clone_from(&ctx.ui.block);
         let (selected, visible) = self.cursor.visible(rows.into(), &matching, id);
 
         let note = ctx
@@ -122,7 +121,7 @@ impl Chain {
         let inside = ctx.frame(area, "Blocks", &note);
         ctx.mark_cut(&visible, matching.len());
         if matching.is_empty() {
-            let text = match ctx.ui.one_node {
+            let text = match ctx.ui.here().one_node {
                 _ if !self.filter.is_empty() => "no match; Esc clears the filter",
                 true => "only the genesis block",
                 false => "no blocks yet",
@@ -140,7 +139,7 @@ impl Chain {
         // A stale block must not move the columns.
         let graph_width = graph.iter().map(|row| row.cells.len()).max().unwrap_or(0).max(4);
         // Between rows that are not neighbors, lines would lead nowhere.
-        let has_lines = self.filter.is_empty() && !ctx.ui.one_node;
+        let has_lines = self.filter.is_empty() && !ctx.ui.here().one_node;
 
         let (header, list) = layout::top(inside, header_height);
         let indent = 1 + graph_width;

@@ -3,8 +3,8 @@
 use crate::canvas::layout::{self, Size};
 use crate::canvas::line_writer::wrap;
 use crate::input::outcome::Outcome;
+use crate::state::location::Screen;
 use crate::state::{Hit, RenderContext, UiState};
-use crate::view_id::ViewId;
 use crate::widgets::list::Cursor;
 use ratatui::layout::Rect;
 use rumormill_scenario::state::model::{RecentEvent, Time};
@@ -54,16 +54,15 @@ impl Events {
     }
 
     /// Opens the selected reorg, or else the log of the node that has reported the event, at its time.
-    pub(crate) fn open(&self, ui: &mut UiState) -> Outcome {
+    pub(crate) fn open(&self, ui: &UiState) -> Outcome {
         let Some(event) = self.selected(ui).cloned() else { return Outcome::Nothing };
-        if event.reorg.is_some() {
-            ui.reorg = event.reorg;
-            return Outcome::Open(ViewId::Chain);
+        if let Some(reorg) = event.reorg {
+            return Outcome::Open(Screen::Reorg(reorg));
         }
         if !is_logged(ui, &event) {
             return Outcome::Rejected("that was in an earlier run: see the logs in the node's data directory".to_owned());
         }
-        Outcome::Open(ui.open_log(event.reporter, event.at))
+        Outcome::Open(Screen::LogAt { node: event.reporter, at: event.at })
     }
 
     /// The newest events get a second row if they need it, as long as three events remain visible.

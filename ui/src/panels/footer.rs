@@ -12,35 +12,29 @@ use ratatui::layout::Rect;
 use rumormill_scenario::state::model::{ClockMode, NodeState, Problem, ProblemKind, RunKind, Severity};
 use rumormill_scenario::values::format;
 
-/// What a stage offers. The other keys of the first view work there too.
-const STAGE_ACTIONS: &[Action] = {
-    use Action::*;
-    &[PreviousStep, NextStep, Autoplay, Show(ViewId::Cluster), Slower, Faster, Pause, SeekBack, SeekForward, Help, Quit]
-};
+/// The keys that a screen puts into the footer.
+#[derive(Clone, Copy)]
+pub(crate) struct Offer {
+    /// `None` for all that the table of bindings suggests.
+    pub actions: Option<&'static [Action]>,
+    /// What some of them are called here.
+    pub names: &'static [(Action, &'static str)],
+}
 
-/// What it offers beside a copy of blocks.
-const COPY_ACTIONS: &[Action] = {
+/// Beside the messages on a link.
+const CONVERSATION: Offer = {
     use Action::*;
-    &[PreviousStep, NextStep, Up, Down, EditPayment, Remine, Back, Help, Quit]
-};
-
-/// What it offers while letters go into a text to hash.
-const HASHING_ACTIONS: &[Action] = {
-    use Action::*;
-    &[PreviousStep, NextStep, EmptyInput, CancelInput, Quit]
-};
-
-/// What the footer offers beside the messages on a link.
-const CONVERSATION_ACTIONS: &[Action] = {
-    use Action::*;
-    &[Up, Down, Enter, First, Last, Back, NextKind, Filter, Pause, Freeze, Help, Quit]
+    Offer {
+        actions: Some(&[Up, Down, Enter, First, Last, Back, NextKind, Filter, Pause, Freeze, Help, Quit]),
+        names: &[(First, "handshake"), (Last, "follow")],
+    }
 };
 
 /// Whether an action that the run supports would do anything at the moment.
 pub(crate) fn has_use(ui: &UiState, action: Action) -> bool {
     let snapshot = &ui.snapshot;
     match action {
-        Action::Left | Action::Right | Action::AllNodes | Action::Diagram if ui.listening.is_some() => false,
+        Action::Left | Action::Right | Action::AllNodes | Action::Diagram if ui.listening().is_some() => false,
         Action::Left | Action::Right | Action::AllNodes => !snapshot.is_single(),
         Action::Show(view) => view.applies_to(snapshot),
         Action::Undo | Action::UndoSelected | Action::ClearFaults => !snapshot.faults.is_empty(),
@@ -50,14 +44,23 @@ pub(crate) fn has_use(ui: &UiState, action: Action) -> bool {
         Action::Describe => !snapshot.about.is_empty() || !snapshot.story.is_empty(),
         Action::Diagram => snapshot.sequence.is_some() && !(snapshot.is_chainless && ui.shows_diagram()),
         Action::Autoplay => snapshot.controls.pause,
-        Action::NextCause => ui.shows_diagram() && ui.listening.is_none(),
+        Action::NextCause => ui.shows_diagram(),
         Action::Pay | Action::Mine | Action::DoubleSpend | Action::HashPower => !snapshot.is_chainless,
         _ => true,
     }
 }
 
-/// As many key hints as fit. Help and quit, the last two, take precedence.
+/// The keys of a view, of the help or of an input.
 pub(crate) fn keys(ctx: &mut RenderContext<'_>, area: Rect, mode: InputMode, popup: Option<&PopUp>) {
+    let offer = match mode {
+        InputMode::View(ViewId::Messages) if ctx.ui.listening().is_some() => CONVERSATION,
+        _ => Offer { actions: main_actions(mode, ctx.snapshot, ctx.ui.shows_diagram()), names: &[] },
+    };
+    offered_keys(ctx, area, mode, popup, offer);
+}
+
+/// As many key hints as fit. Help and quit, the last two, take precedence.
+pub(crate) fn offered_keys(ctx: &mut RenderContext<'_>, area: Rect, mode: InputMode, popup: Option<&PopUp>, offer: Offer) {
     let (theme, set) = (ctx.theme, ctx.glyphs.set);
     let gap = if Size::of(ctx.buf.area) == Size::Full { 3 } else { 2 };
     let enabled =
@@ -67,31 +70,11 @@ pub(crate) fn keys(ctx: &mut RenderContext<'_>, area: Rect, mode: InputMode, pop
         Action::PreviousField | Action::NextField => popup.is_some_and(|popup| popup.fields.len() > 1),
         action => has_use(ctx.ui, action),
     };
-    let is_on_stage = mode == InputMode::Stage;
-    let has_copy = is_on_stage && ctx.ui.shown_copy().is_some();
-    let is_listening = ctx.ui.listening.is_some() && matches!(mode, InputMode::View(ViewId::Messages));
     let name = |binding: &KeyBinding| match binding.action {
         Action::Pause if ctx.snapshot.clock.mode == ClockMode::Paused => "continue",
-        Action::Show(_) => "dashboard",
-        Action::Up | Action::Down if has_copy => "block",
-        Action::Back if has_copy => "start over",
-        Action::CancelInput if mode == InputMode::HashedText => "stop typing",
-        Action::First if is_listening => "handshake",
-        Action::Last if is_listening => "follow",
-        _ => binding.name,
+        action => offer.names.iter().find(|(named, _)| *named == action).map_or(binding.name, |(_, name)| *name),
     };
-    let main = if has_copy {
-        Some(COPY_ACTIONS)
-    } else if mode == InputMode::HashedText {
-        Some(HASHING_ACTIONS)
-    } else if is_on_stage {
-        Some(STAGE_ACTIONS)
-    } else if is_listening {
-        Some(CONVERSATION_ACTIONS)
-    } else {
-        main_actions(mode, ctx.snapshot, ctx.ui.shows_diagram())
-    };
-    let bindings: Vec<&KeyBinding> = match main {
+    let bindings: Vec<&KeyBinding> = match offer.actions {
         Some(actions) => {
             actions.iter().filter_map(|action| enabled().rfind(|binding| binding.action == *action)).filter(has_use).collect()
         }

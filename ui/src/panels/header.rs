@@ -128,7 +128,7 @@ pub(crate) fn title_line(
 }
 
 /// The balance of a single node, the time, and why it does not pass as usual.
-pub(super) fn clock(ctx: &RenderContext<'_>, frozen: bool, age: Option<Duration>) -> Vec<(String, Style)> {
+pub(crate) fn clock(ctx: &RenderContext<'_>, frozen: bool, age: Option<Duration>) -> Vec<(String, Style)> {
     let (theme, snapshot, set) = (ctx.theme, ctx.snapshot, ctx.glyphs.set);
     let (clock, is_replay) = (snapshot.clock, snapshot.recording.is_some());
     let node = snapshot.nodes.first().filter(|_| snapshot.is_single());

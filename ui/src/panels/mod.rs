@@ -32,7 +32,6 @@ pub(crate) mod relays;
 pub(crate) mod reorgs;
 pub(crate) mod reports;
 pub(crate) mod sequence;
-pub(crate) mod stage;
 pub(crate) mod story;
 pub(crate) mod timeline;
 pub(crate) mod topology;

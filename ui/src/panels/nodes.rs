@@ -260,9 +260,9 @@ impl Nodes {
     fn draw_frame(&self, ctx: &mut RenderContext<'_>, area: Rect) -> Rect {
         let (ui, snapshot) = (ctx.ui, ctx.snapshot);
         let notes = [
-            ui.link_to.map(|to| format!("link {}-{}", snapshot.node_name(ui.node), snapshot.node_name(to))),
+            ui.here().link_to.map(|to| format!("link {}-{}", snapshot.node_name(ui.node), snapshot.node_name(to))),
             filter_note(&self.0.filter),
-            (!ui.marked.is_empty()).then(|| format!("{} marked", ui.marked.len())),
+            (!ui.here().marked.is_empty()).then(|| format!("{} marked", ui.here().marked.len())),
             self.0.order(ctx.glyphs.set),
         ];
         let mut parts: Vec<_> = notes.into_iter().flatten().map(|note| (note, ctx.theme.title)).collect();
@@ -313,7 +313,8 @@ impl Nodes {
             let numbers = layout::left(at, (SIGN + columns[0].width + columns[1].width) as u16).1;
             draw_cause(ctx, numbers, rows[position].0);
             ctx.finish_row(at.union(Rect { y: at.y, height: 1, ..strips }), index == ui.node, Hit::Node(index));
-            let sign = if ui.marked.contains(&index) { Some("*") } else { (ui.link_to == Some(index)).then_some("=") };
+            let sign =
+                if ui.here().marked.contains(&index) { Some("*") } else { (ui.here().link_to == Some(index)).then_some("=") };
             if let Some((cell, sign)) = ctx.buf.cell_mut(at.as_position()).zip(sign) {
                 cell.set_symbol(sign);
             }

@@ -154,7 +154,7 @@ impl Relays {
         if matching.is_empty() {
             let can_pay = Requires::Traffic.is_met(snapshot) && ctx.ui.selected_node().is_some_and(|node| !node.peers.is_empty());
             let is_filtered = !self.filter.is_empty() || self.kind.is_some();
-            let none = match ctx.ui.selected_node().filter(|_| ctx.ui.one_node) {
+            let none = match ctx.ui.selected_node().filter(|_| ctx.ui.here().one_node) {
                 Some(node) if node.state == NodeState::Syncing => "none yet: the blocks of a download are not listed",
                 _ if can_pay => "none yet; T starts small payments to the peers",
                 _ => "none yet",

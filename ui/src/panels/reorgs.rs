@@ -37,7 +37,6 @@ fn key(reorg: &Reorg) -> Key {
 #[derive(Default)]
 pub(crate) struct Reorgs {
     cursor: Cursor<Key>,
-    scroll: Scroll,
 }
 
 impl Reorgs {
@@ -90,7 +89,7 @@ impl Reorgs {
     }
 
     /// A reorg in detail: what was dropped, what took its place, and what became of the transactions.
-    pub(crate) fn draw_one(&mut self, ctx: &mut RenderContext<'_>, area: Rect, reorg: &Reorg) {
+    pub(crate) fn draw_one(ctx: &mut RenderContext<'_>, area: Rect, reorg: &Reorg, scroll: &mut Scroll) {
         let (theme, snapshot) = (ctx.theme, ctx.snapshot);
         let inside = ctx.frame(area, &format!("Reorg above block {}", reorg.fork), "Esc goes back");
         let columns = usize::from(inside.width).saturating_sub(LABEL + 2);
@@ -112,16 +111,12 @@ impl Reorgs {
         let lists = layout::top(inside, rows.len() as u16 + 1).1;
         let (dropped, adopted) = layout::left(lists, lists.width / 2);
         let count = reorg.old.blocks.len().max(reorg.new.blocks.len());
-        let visible = self.scroll.visible(usize::from(lists.height.saturating_sub(1)), count);
+        let visible = scroll.visible(usize::from(lists.height.saturating_sub(1)), count);
         ctx.mark_cut(&visible, count);
         for (area, word, branch, name) in [(dropped, "dropped", &reorg.old, old), (adopted, "adopted", &reorg.new, new)] {
             let style = branch.number.map_or(theme.text, |number| theme.branch(number).1);
             draw_branch(ctx, area, branch, (word, name, style), visible.start);
         }
-    }
-
-    pub(crate) fn scroll(&mut self, by: isize) {
-        self.scroll.step(by);
     }
 }
 

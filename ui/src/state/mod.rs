@@ -1,15 +1,14 @@
-//! State shared by all views (the snapshot and the selection), and what panels need to draw.
+//! State shared by all views (the snapshot, the location and the selection), and what panels need to draw.
 
-pub(crate) mod chain_copy;
 mod condition;
 mod density;
-pub(crate) mod hashed_text;
 pub(crate) mod input_line;
 pub(crate) mod listening;
+pub(crate) mod location;
 mod networks;
+pub(crate) mod pacing;
 pub(crate) mod peer_rows;
 mod room;
-pub(crate) mod search;
 pub(crate) mod spotlight;
 pub(crate) mod spread;
 pub(crate) mod time_zone;
@@ -20,14 +19,13 @@ pub(crate) use rumormill_scenario::state::diagnosis::Condition;
 
 use crate::canvas::layout;
 use crate::canvas::line_writer::{LineWriter, width};
-use crate::keys::{Action, KeyMap, Requires};
+use crate::keys::{Action, InputMode, KeyMap};
 use crate::style::glyphs::Glyphs;
 use crate::style::theme::{Theme, Tint};
 use crate::view_id::{Panel, ViewId};
-use chain_copy::ChainCopy;
 use density::Density;
-use hashed_text::HashedText;
 use listening::Listening;
+use location::{Location, Screen, Visit};
 use networks::Networks;
 use peer_rows::PeerRow;
 use ratatui::buffer::Buffer;
@@ -38,12 +36,11 @@ use rumormill_node::small_map::SmallMap;
 use rumormill_scenario::preset::Stage;
 use rumormill_scenario::state::diagnosis::Assessment;
 use rumormill_scenario::state::model::{
-    MessageCount, Node, Payment, Relay, RelayKind, Reorg, RunKind, Sequence, SequenceRow, Severity, Snapshot, Totals,
+    MessageCount, Node, Payment, Relay, RelayKind, RunKind, Sequence, Severity, Snapshot, Totals,
 };
 use rumormill_scenario::values::format;
 use spotlight::Spotlight;
 use spread::Spread;
-use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 use time_zone::TimeZone;
@@ -58,41 +55,11 @@ pub(crate) struct UiState {
     /// The same with all counters since the start.
     latest: Arc<Snapshot>,
     pub summary: Summary,
-    /// Index of the selected node.
+    pub location: Location,
+    /// Index of the selected node. It and its peer go along from screen to screen.
     pub node: u32,
     /// The [key](PeerRow::key) of the selected peer of that node.
     pub peer: Option<String>,
-    /// The other end of the selected link; `None` selects all links of the selected node.
-    pub link_to: Option<u32>,
-    /// Nodes marked for a partition.
-    pub marked: BTreeSet<u32>,
-    /// Short id of the selected block.
-    pub block: Option<String>,
-    /// The reorg that the Chain view opens.
-    pub reorg: Option<Arc<Reorg>>,
-    /// The message whose path is shown. It may no longer be in the snapshot.
-    pub traced: Option<Relay>,
-    /// That message was opened in another view than Messages.
-    pub traced_elsewhere: bool,
-    /// The Messages view has the relayed messages, although there is a diagram.
-    pub lists_relays: bool,
-    /// The Messages view has the messages on this link.
-    pub listening: Option<Listening>,
-    /// The place at which the Logs view opens.
-    pub log_place: Option<LogPlace>,
-    /// The row that the diagram opens.
-    pub opened_row: Option<SequenceRow>,
-    /// The panel that the keys apply to.
-    pub focus: Panel,
-    /// Only this panel is shown.
-    pub enlarged: bool,
-    /// The view shows only the selected node.
-    pub one_node: bool,
-    /// The views are shown, although the run has a stage.
-    pub has_left_stage: bool,
-    /// The blocks that a stage has last offered to change. They outlast their step, so that the presenter can return to them.
-    pub copy: Option<ChainCopy>,
-    pub hashed: HashedText,
     pub spread: Spread,
     pub tints: Tints,
     /// The number of nodes that the run began with. The network and the colors depend on it, so that a node that is added moves nothing.
@@ -105,13 +72,6 @@ pub(crate) struct UiState {
     pub time_zone: TimeZone,
     /// The totals and the messages by kind when the counters were reset.
     counted_before: Option<(Totals, Vec<MessageCount>)>,
-}
-
-/// A moment in the log of a node, or in that of the whole run.
-#[derive(Clone, Copy, Debug)]
-pub(crate) struct LogPlace {
-    pub node: Option<u32>,
-    pub at: Duration,
 }
 
 /// Identifies a message from snapshot to snapshot: by its id, or else by its path and note.
@@ -189,14 +149,9 @@ impl UiState {
             }
         }
         self.summary = Summary::new(&snapshot);
-        // Nobody plans the nodes that a watcher finds. The title changes with the run of a lesson.
-        let is_next_run = snapshot.stage.is_some() && snapshot.title != self.snapshot.title;
-        if self.planned == 0 || snapshot.kind == RunKind::Watch || is_next_run {
+        // Nobody plans the nodes that a watcher finds.
+        if self.planned == 0 || snapshot.kind == RunKind::Watch {
             self.planned = snapshot.nodes.len();
-        }
-        // A slide looks the same whichever one came before it.
-        if snapshot.stage.is_some() && snapshot.slide != self.snapshot.slide || is_next_run {
-            self.density = Density::default();
         }
         self.density.update(&snapshot);
         self.spread.catch_up_with_note(&snapshot);
@@ -204,22 +159,11 @@ impl UiState {
         self.node_room.update(snapshot.nodes.len(), snapshot.clock.elapsed);
         self.peer_room.update(most_peers, snapshot.clock.elapsed);
         self.tints.update(&snapshot, self.planned);
-        if let Some(traced) = &mut self.traced {
-            let key = relay_key(traced);
-            if let Some(relay) = snapshot.relays.iter().find(|relay| relay_key(relay) == key) {
-                Relay::clone_from(traced, relay);
-            }
-        }
-        if let Some(stage) = &snapshot.stage
-            && !stage.copied_blocks.is_empty()
-            && self.copy.as_ref().is_none_or(|copy| !copy.is_of(&stage.copied_blocks))
-        {
-            self.copy = Some(ChainCopy::new(&stage.copied_blocks));
-        }
-        self.hashed.follow(snapshot.stage.as_deref());
+        self.location.follow(&snapshot);
         self.snapshot = snapshot;
         if self.snapshot.node(self.node).is_none() {
             self.node = self.snapshot.nodes.first().map_or(0, |node| node.index);
+            self.location.deselect_links();
         }
         self.keep_a_peer_selected();
     }
@@ -230,8 +174,7 @@ impl UiState {
             return false;
         }
         self.counted_before = None;
-        self.traced = None;
-        self.listening = None;
+        self.location.forget_network();
         self.density = Density::default();
         self.node_room = Room::default();
         self.peer_room = Room::default();
@@ -257,33 +200,50 @@ impl UiState {
         }
     }
 
-    /// Opens the log at a moment.
-    pub(crate) const fn open_log(&mut self, node: Option<u32>, at: Duration) -> ViewId {
-        self.log_place = Some(LogPlace { node, at });
-        ViewId::Logs
+    /// The open screen, with its focus and its marks.
+    pub(crate) const fn here(&self) -> &Visit {
+        self.location.here()
+    }
+
+    pub(crate) const fn here_mut(&mut self) -> &mut Visit {
+        self.location.here_mut()
+    }
+
+    pub(crate) const fn screen(&self) -> &Screen {
+        &self.here().screen
+    }
+
+    pub(crate) const fn view(&self) -> ViewId {
+        self.screen().view()
+    }
+
+    pub(crate) const fn focus(&self) -> Panel {
+        self.here().focus
+    }
+
+    pub(crate) const fn set_focus(&mut self, panel: Panel) {
+        self.here_mut().focus = panel;
     }
 
     /// The stage, while it is shown in place of the views.
     pub(crate) fn stage(&self) -> Option<&Stage> {
-        self.snapshot.stage.as_deref().filter(|_| !self.has_left_stage)
-    }
-
-    /// The copy of blocks, while it is on the stage.
-    pub(crate) fn shown_copy(&self) -> Option<&ChainCopy> {
-        if self.has_left_stage || !Requires::CopiedBlocks.is_met(&self.snapshot) {
-            return None;
+        match self.screen() {
+            Screen::Stage => self.snapshot.stage.as_deref(),
+            _ => None,
         }
-        self.copy.as_ref()
     }
 
-    pub(crate) fn shown_copy_mut(&mut self) -> Option<&mut ChainCopy> {
-        self.shown_copy()?;
-        self.copy.as_mut()
+    /// Which keys the open screen has.
+    pub(crate) fn screen_mode(&self) -> InputMode {
+        if self.stage().is_some() { InputMode::Stage } else { InputMode::View(self.view()) }
     }
 
-    /// Whether the stage is shown, and has a text to hash.
-    pub(crate) const fn shows_hashed_text(&self) -> bool {
-        !self.has_left_stage && self.hashed.is_on_stage()
+    /// The link whose messages are shown.
+    pub(crate) const fn listening(&self) -> Option<&Listening> {
+        match self.screen() {
+            Screen::Conversation(link) => Some(link),
+            _ => None,
+        }
     }
 
     /// The diagram of the run's custom protocols.
@@ -291,24 +251,9 @@ impl UiState {
         self.snapshot.sequence.as_ref()
     }
 
-    /// Whether the Messages view is that diagram.
+    /// Whether the open screen is that diagram.
     pub(crate) fn shows_diagram(&self) -> bool {
-        self.snapshot.sequence.is_some() && !self.lists_relays && self.traced.is_none() && self.listening.is_none()
-    }
-
-    /// The index of the page that a view shows. The diagram and the conversation come after those of all views.
-    pub(crate) fn page(&self, view: ViewId) -> usize {
-        match view {
-            ViewId::Messages if self.listening.is_some() => ViewId::ALL.len() + 1,
-            ViewId::Messages if self.shows_diagram() => ViewId::ALL.len(),
-            _ => view as usize,
-        }
-    }
-
-    /// Opens a row in the diagram.
-    pub(crate) fn open_row(&mut self, row: Option<SequenceRow>) -> ViewId {
-        (self.opened_row, self.lists_relays, self.traced) = (row, false, None);
-        ViewId::Messages
+        self.snapshot.sequence.is_some() && matches!(self.screen(), Screen::View(ViewId::Messages) | Screen::DiagramAt(_))
     }
 
     pub(crate) fn selected_node(&self) -> Option<&Node> {
@@ -319,20 +264,20 @@ impl UiState {
         if self.node != index {
             self.node = index;
             self.peer = None;
-            self.link_to = None;
+            self.location.deselect_links();
             self.keep_a_peer_selected();
         }
     }
 
     /// The selected node, if the view shows only that one.
     pub(crate) fn shown_node(&self) -> Option<u32> {
-        self.one_node.then_some(self.node)
+        self.here().one_node.then_some(self.node)
     }
 
     /// Shows all nodes, only the selected one, or the one before or after it.
     pub(crate) fn choose_node(&mut self, action: Action) {
-        let shows_one_node = std::mem::replace(&mut self.one_node, action != Action::AllNodes);
-        if shows_one_node && self.one_node {
+        let shows_one_node = std::mem::replace(&mut self.here_mut().one_node, action != Action::AllNodes);
+        if shows_one_node && self.here().one_node {
             let nodes: Vec<u32> = self.snapshot.nodes.iter().map(|node| node.index).collect();
             self.step_node(&nodes, if action == Action::Left { -1 } else { 1 });
         }
@@ -349,26 +294,16 @@ impl UiState {
     /// Selects the next link of the selected node; after the last one, all links.
     pub(crate) fn next_link(&mut self) {
         let linked = self.snapshot.linked_nodes(self.node);
-        self.link_to = match self.link_to {
+        self.here_mut().link_to = match self.here().link_to {
             None => linked.first().copied(),
             Some(now) => linked.into_iter().find(|other| *other > now),
         };
     }
 
-    /// Opens the path of a message in the Messages view, or a reorg in the Chain view.
-    pub(crate) fn trace(&mut self, relay: Option<Relay>) -> Option<ViewId> {
-        if let Some(relay) = relay.as_ref().filter(|relay| relay.kind == RelayKind::Reorg) {
-            self.reorg = self.snapshot.reorg_of(relay).cloned();
-            return Some(ViewId::Chain);
-        }
-        self.traced_elsewhere = relay.is_some();
-        self.traced = relay;
-        self.traced.is_some().then_some(ViewId::Messages)
-    }
-
     pub(crate) fn toggle_mark(&mut self) {
-        if !self.marked.remove(&self.node) {
-            self.marked.insert(self.node);
+        let marked = &mut self.location.here_mut().marked;
+        if !marked.remove(&self.node) {
+            marked.insert(self.node);
         }
     }
 }

@@ -7,12 +7,12 @@ use crate::keys::Action;
 use crate::panels::block_details;
 use crate::panels::chain::{self, Chain as Blocks};
 use crate::panels::reorgs::Reorgs;
+use crate::state::location::Screen;
 use crate::state::{RenderContext, UiState};
 use crate::view_id::Panel;
 use crate::widgets::list::{Scroll, rows};
 use ratatui::layout::Rect;
-use rumormill_scenario::state::model::{BlockPlace, Reorg};
-use std::sync::Arc;
+use rumormill_scenario::state::model::BlockPlace;
 
 const BLOCKS: Panel = 0;
 const TIPS: Panel = 1;
@@ -29,25 +29,69 @@ pub(crate) struct Chain {
     blocks: Blocks,
     tips: Scroll,
     reorgs: Reorgs,
-    /// What is shown in detail.
-    open: Option<Detail>,
-    /// It was opened in another view, to which Esc returns.
-    is_from_elsewhere: bool,
+    /// The position in the open block.
+    transactions: Scroll,
+    /// The position in the open reorg.
+    branches: Scroll,
 }
 
-enum Detail {
-    /// The selected block, with the position in the list of its transactions.
-    Block(Scroll),
-    Reorg(Arc<Reorg>),
+impl Chain {
+    fn selected_block(&self, ui: &UiState) -> Option<Screen> {
+        self.blocks.selected(ui).map(|block| Screen::Block(block.id.clone()))
+    }
+
+    fn perform_in_lists(&self, action: Action, ui: &mut UiState) -> Outcome {
+        match action {
+            Action::Left | Action::Right | Action::AllNodes => ui.choose_node(action),
+            Action::Enter => {
+                let detail = match ui.focus() {
+                    BLOCKS => self.selected_block(ui),
+                    REORGS => self.reorgs.selected(ui).map(Screen::Reorg),
+                    _ => None,
+                };
+                return detail.map_or(Outcome::Nothing, Outcome::Open);
+            }
+            Action::Back if ui.focus() != BLOCKS => ui.set_focus(BLOCKS),
+            Action::Back => return Outcome::Back,
+            _ => {}
+        }
+        Outcome::Nothing
+    }
+
+    fn perform_in_block(&mut self, action: Action, ui: &UiState) -> Outcome {
+        match action {
+            Action::Left | Action::Right => {
+                self.blocks.step(ui, if action == Action::Left { 1 } else { -1 });
+                self.selected_block(ui).map_or(Outcome::Nothing, Outcome::Open)
+            }
+            Action::Enter => {
+                let relay = self.blocks.selected(ui).and_then(|block| chain::relay(&ui.snapshot, block));
+                Outcome::open_relay(relay.filter(|relay| !relay.hops.is_empty()), &ui.snapshot)
+            }
+            _ => Outcome::Nothing,
+        }
+    }
 }
 
 impl View for Chain {
     fn opened(&mut self, ui: &mut UiState) {
-        ui.focus = BLOCKS;
-        self.is_from_elsewhere = ui.reorg.is_some();
-        if let Some(reorg) = ui.reorg.take() {
-            ui.focus = REORGS;
-            self.open = Some(Detail::Reorg(reorg));
+        match ui.screen() {
+            Screen::Block(id) | Screen::ChainAt(id) => {
+                self.blocks.select_id(Some(id.clone()));
+                self.transactions = Scroll::default();
+            }
+            Screen::Reorg(_) => self.branches = Scroll::default(),
+            _ => {
+                self.blocks.select_id(None);
+                self.tips = Scroll::default();
+                self.reorgs = Reorgs::default();
+            }
+        }
+    }
+
+    fn resumed(&mut self, ui: &UiState) {
+        if let Screen::Block(id) = ui.screen() {
+            self.blocks.select_id(Some(id.clone()));
         }
     }
 
@@ -55,51 +99,31 @@ impl View for Chain {
         match panel {
             // A single node has one tip.
             TIPS => !ui.snapshot.is_single(),
-            REORGS => !ui.snapshot.reorgs.is_empty() || matches!(self.open, Some(Detail::Reorg(_))),
+            REORGS => !ui.snapshot.reorgs.is_empty(),
             _ => panel == BLOCKS,
         }
     }
 
     fn step(&mut self, ui: &mut UiState, by: isize) {
-        match (&mut self.open, ui.focus) {
-            (Some(Detail::Block(transactions)), _) => transactions.step(by),
-            (Some(Detail::Reorg(_)), _) => self.reorgs.scroll(by),
-            (None, TIPS) => self.tips.step(by),
-            (None, REORGS) => self.reorgs.step(ui, by),
-            (None, _) => self.blocks.step(ui, by),
+        match (ui.screen(), ui.focus()) {
+            (Screen::Block(_), _) => self.transactions.step(by),
+            (Screen::Reorg(_), _) => self.branches.step(by),
+            (_, TIPS) => self.tips.step(by),
+            (_, REORGS) => self.reorgs.step(ui, by),
+            _ => self.blocks.step(ui, by),
         }
     }
 
     fn perform(&mut self, action: Action, ui: &mut UiState) -> Outcome {
-        match action {
-            Action::Left | Action::Right if let Some(Detail::Block(transactions)) = &mut self.open => {
-                *transactions = Scroll::default();
-                self.blocks.step(ui, if action == Action::Left { 1 } else { -1 });
-                // Newer blocks must not replace it.
-                ui.block = self.blocks.selected(ui).map(|block| block.id.clone());
-            }
-            Action::Left | Action::Right | Action::AllNodes if self.open.is_none() => ui.choose_node(action),
-            Action::Enter if let Some(Detail::Block(_)) = self.open => {
-                let relay = self.blocks.selected(ui).and_then(|block| chain::relay(&ui.snapshot, block));
-                return ui.trace(relay.filter(|relay| !relay.hops.is_empty()).cloned()).map_or(Outcome::Nothing, Outcome::Open);
-            }
-            Action::Enter if self.open.is_none() && ui.focus == REORGS => self.open = self.reorgs.selected(ui).map(Detail::Reorg),
-            Action::Enter if self.open.is_none() && ui.focus == BLOCKS => {
-                ui.block = self.blocks.selected(ui).map(|block| block.id.clone());
-                self.open = ui.block.is_some().then(|| Detail::Block(Scroll::default()));
-            }
-            Action::Back if self.open.take().is_some() => {
-                return if std::mem::take(&mut self.is_from_elsewhere) { Outcome::Leave } else { Outcome::Nothing };
-            }
-            Action::Back if ui.focus != BLOCKS => ui.focus = BLOCKS,
-            Action::Back => return Outcome::Back,
-            _ => {}
+        match ui.screen() {
+            Screen::Block(_) => self.perform_in_block(action, ui),
+            Screen::Reorg(_) => Outcome::Nothing,
+            _ => self.perform_in_lists(action, ui),
         }
-        Outcome::Nothing
     }
 
     fn select(&mut self, ui: &mut UiState, row: usize) {
-        if ui.focus == REORGS { self.reorgs.select(ui, row) } else { self.blocks.select(ui, row) }
+        if ui.focus() == REORGS { self.reorgs.select(ui, row) } else { self.blocks.select(ui, row) }
     }
 
     fn filter(&mut self, _ui: &UiState) -> Option<&mut String> {
@@ -111,10 +135,10 @@ impl View for Chain {
     }
 
     fn explained(&self, ctx: &RenderContext<'_>) -> Option<(String, &'static str)> {
-        let block = match (&self.open, ctx.ui.focus) {
-            (Some(Detail::Reorg(_)), _) | (None, REORGS) => return Some(("reorg".to_owned(), "reorg")),
-            (None, TIPS) if ctx.snapshot.fork().is_some() => return Some(("work".to_owned(), "work")),
-            (None, TIPS) => return Some(("tip".to_owned(), "tip")),
+        let block = match (ctx.ui.screen(), ctx.ui.focus()) {
+            (Screen::Reorg(_), _) | (_, REORGS) => return Some(("reorg".to_owned(), "reorg")),
+            (_, TIPS) if ctx.snapshot.fork().is_some() => return Some(("work".to_owned(), "work")),
+            (_, TIPS) => return Some(("tip".to_owned(), "tip")),
             _ => self.blocks.selected(ctx.ui)?,
         };
         Some(match block.place {
@@ -125,8 +149,8 @@ impl View for Chain {
     }
 
     fn areas(&self, ctx: &RenderContext<'_>, area: Rect) -> Vec<(Panel, Rect)> {
-        if self.open.is_some() {
-            return vec![(ctx.ui.focus, area)];
+        if ctx.ui.screen().is_detail() {
+            return vec![(ctx.ui.focus(), area)];
         }
 
         let size = Size::of(ctx.buf.area);
@@ -144,18 +168,11 @@ impl View for Chain {
     }
 
     fn draw_panel(&mut self, ctx: &mut RenderContext<'_>, area: Rect, panel: Panel) {
-        match (&mut self.open, panel) {
-            (Some(Detail::Block(transactions)), _) if let Some(block) = self.blocks.selected(ctx.ui) => {
-                block_details::draw(ctx, area, block, transactions);
+        match (ctx.ui.screen(), panel) {
+            (Screen::Block(_), _) if let Some(block) = self.blocks.selected(ctx.ui) => {
+                block_details::draw(ctx, area, block, &mut self.transactions);
             }
-            (Some(Detail::Reorg(reorg)), _) => {
-                // More nodes may have switched.
-                if let Some(newer) = ctx.snapshot.reorgs.iter().find(|newer| newer.key() == reorg.key()) {
-                    *reorg = Arc::clone(newer);
-                }
-                let reorg = Arc::clone(reorg);
-                self.reorgs.draw_one(ctx, area, &reorg);
-            }
+            (Screen::Reorg(reorg), _) => Reorgs::draw_one(ctx, area, reorg, &mut self.branches),
             (_, PREVIEW) => match self.blocks.selected(ctx.ui) {
                 Some(block) => block_details::draw(ctx, area, block, &mut Scroll::default()),
                 None => {

@@ -19,6 +19,7 @@ use crate::panels::topology::Topology;
 use crate::panels::topology::matrix::{self, SharedRows};
 use crate::panels::{bandwidth, cards};
 use crate::state::listening::Listening;
+use crate::state::location::Screen;
 use crate::state::{RenderContext, UiState};
 use crate::view_id::{Panel, ViewId};
 use crate::widgets::table::Table;
@@ -98,7 +99,7 @@ fn compact_areas(ctx: &RenderContext<'_>, area: Rect) -> Vec<(Panel, Rect)> {
 /// The columns of the matrix of links, if the page has one.
 fn matrix_columns(ctx: &RenderContext<'_>) -> Option<u16> {
     let page = ctx.buf.area;
-    if ctx.ui.enlarged || Size::of(page) == Size::Tiny || is_of_protocol(ctx.ui) {
+    if ctx.ui.here().enlarged || Size::of(page) == Size::Tiny || is_of_protocol(ctx.ui) {
         return None;
     }
 
@@ -184,13 +185,15 @@ fn watch_areas(ctx: &RenderContext<'_>, area: Rect) -> Vec<(Panel, Rect)> {
 }
 
 impl View for Cluster {
-    fn opened(&mut self, ui: &mut UiState) {
-        ui.spread.skip(&ui.snapshot);
+    fn opened(&mut self, _ui: &mut UiState) {
+        self.events = Events::default();
+        self.reports = Reports::default();
+        self.relays.cursor.selected = None;
     }
 
     /// Selects a visible node, so that keys apply to it.
     fn focused(&mut self, ui: &mut UiState) {
-        if ui.focus == NODES {
+        if ui.focus() == NODES {
             self.nodes.step(ui, 0);
         }
     }
@@ -200,7 +203,7 @@ impl View for Cluster {
     }
 
     fn step(&mut self, ui: &mut UiState, by: isize) {
-        match ui.focus {
+        match ui.focus() {
             EVENTS => self.events.step(by, ui),
             RELAYS if is_of_protocol(ui) => self.diagram.step(by, ui.sequence()),
             CHAIN if is_of_protocol(ui) => self.reports.step(by, ui),
@@ -212,51 +215,56 @@ impl View for Cluster {
 
     fn perform(&mut self, action: Action, ui: &mut UiState) -> Outcome {
         match action {
-            Action::Enter if is_of_protocol(ui) && matches!(ui.focus, RELAYS | CHAIN) => {
+            Action::Enter if is_of_protocol(ui) && matches!(ui.focus(), RELAYS | CHAIN) => {
                 let message = self.diagram.selected(ui.sequence()).map(|(sequence, position)| &*sequence.rows[position]);
-                return Outcome::Open(ui.open_row(if ui.focus == RELAYS { message } else { self.reports.selected(ui) }.cloned()));
+                let row = if ui.focus() == RELAYS { message } else { self.reports.selected(ui) };
+                return match row {
+                    Some(row) => Outcome::Open(Screen::DiagramAt(Box::new(row.clone()))),
+                    None => Outcome::open_view(ViewId::Messages),
+                };
             }
-            Action::Enter if ui.focus == RELAYS => {
-                return ui.trace(self.relays.selected(ui).cloned()).map_or(Outcome::Nothing, Outcome::Open);
+            Action::Enter if ui.focus() == RELAYS => {
+                return Outcome::open_relay(self.relays.selected(ui), &ui.snapshot);
             }
-            Action::Enter if ui.focus == EVENTS => return self.events.open(ui),
+            Action::Enter if ui.focus() == EVENTS => return self.events.open(ui),
             Action::Enter
-                if ui.focus != CHAIN
-                    && let Some(other) = ui.link_to =>
+                if ui.focus() != CHAIN
+                    && let Some(other) = ui.here().link_to =>
             {
-                return conversation::open(ui, Listening::between(&ui.snapshot, ui.node, other));
+                return conversation::open(Listening::between(&ui.snapshot, ui.node, other));
             }
-            Action::Enter if ui.focus != CHAIN && ui.selected_node().is_some_and(is_watched_and_down) => {
-                return Outcome::Open(open_last_lines(ui));
+            Action::Enter if ui.focus() != CHAIN && ui.selected_node().is_some_and(is_watched_and_down) => {
+                return open_last_lines(ui);
             }
-            Action::Enter => return Outcome::Open(if ui.focus == CHAIN { ViewId::Chain } else { ViewId::Node }),
+            Action::Enter => return Outcome::open_view(if ui.focus() == CHAIN { ViewId::Chain } else { ViewId::Node }),
             Action::Topology | Action::Ranking => {
                 let panel = if action == Action::Topology { TOPOLOGY } else { BANDWIDTH };
-                ui.enlarged = !(ui.enlarged && ui.focus == panel);
-                ui.focus = if ui.enlarged { panel } else { NODES };
+                ui.here_mut().enlarged = !(ui.here().enlarged && ui.focus() == panel);
+                ui.set_focus(if ui.here().enlarged { panel } else { NODES });
             }
             Action::Metric => {
                 // Only a graph has room for labels.
                 if self.shared_rows.take().is_some() {
-                    ui.enlarged = true;
-                    ui.focus = TOPOLOGY;
+                    ui.here_mut().enlarged = true;
+                    ui.set_focus(TOPOLOGY);
                 }
                 self.topology.next_metric();
             }
-            Action::Back if ui.link_to.is_some() => ui.link_to = None,
+            Action::Back if ui.here().link_to.is_some() => ui.here_mut().link_to = None,
+            Action::Back if !ui.here().marked.is_empty() => ui.location.clear_marks(),
             Action::Back => return Outcome::Back,
             Action::NextLink => ui.next_link(),
             Action::Mark => ui.toggle_mark(),
             Action::AddNode | Action::RemoveNode | Action::ToggleLink | Action::HashPower | Action::DoubleSpend => {
                 return edit_keys::outcome(action, ui);
             }
-            _ => return fault_keys::outcome(action, ui, Ok(ui.link_to)),
+            _ => return fault_keys::outcome(action, ui, Ok(ui.here().link_to)),
         }
         Outcome::Nothing
     }
 
     fn select(&mut self, ui: &mut UiState, row: usize) {
-        match ui.focus {
+        match ui.focus() {
             EVENTS => self.events.select(row, ui),
             CHAIN => self.reports.select(row, ui),
             _ if is_of_protocol(ui) => self.diagram.select(row, ui.sequence()),
@@ -265,7 +273,7 @@ impl View for Cluster {
     }
 
     fn filter(&mut self, ui: &UiState) -> Option<&mut String> {
-        Some(match ui.focus {
+        Some(match ui.focus() {
             RELAYS if is_of_protocol(ui) => &mut self.diagram.filter,
             RELAYS => &mut self.relays.filter,
             _ => &mut self.nodes.0.filter,
@@ -277,7 +285,7 @@ impl View for Cluster {
     }
 
     fn selection_text(&self, ui: &UiState) -> Option<String> {
-        match ui.focus {
+        match ui.focus() {
             EVENTS => self.events.selected(ui).map(|event| event.text.clone()),
             RELAYS if is_of_protocol(ui) => self.diagram.selection_text(ui),
             CHAIN if is_of_protocol(ui) => self.reports.selected(ui).map(|report| report.entry.label().0),
@@ -287,7 +295,7 @@ impl View for Cluster {
     }
 
     fn explained(&self, ctx: &RenderContext<'_>) -> Option<(String, &'static str)> {
-        match ctx.ui.focus {
+        match ctx.ui.focus() {
             EVENTS => None,
             RELAYS | CHAIN if is_of_protocol(ctx.ui) => None,
             RELAYS => self.relays.explained(ctx.ui),
@@ -308,8 +316,8 @@ impl View for Cluster {
     /// On an upright screen, such as a phone, the topology keeps its shape, and the chain and the messages get the rest.
     fn enlarged_areas(&self, ctx: &RenderContext<'_>, area: Rect) -> Vec<(Panel, Rect)> {
         let (topology, rest) = layout::top(area, layout::share(area.width, TOPOLOGY_ROWS));
-        if ctx.ui.focus != TOPOLOGY || Size::of(ctx.buf.area) != Size::Compact || rest.height < 2 * MIN_LIST {
-            return vec![(ctx.ui.focus, area)];
+        if ctx.ui.focus() != TOPOLOGY || Size::of(ctx.buf.area) != Size::Compact || rest.height < 2 * MIN_LIST {
+            return vec![(ctx.ui.focus(), area)];
         }
         let (chain, relays) = layout::top(rest, cards::height(ctx, area).min(rest.height / 2));
         vec![(TOPOLOGY, topology), (CHAIN, chain), (RELAYS, relays)]

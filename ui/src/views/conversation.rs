@@ -9,8 +9,9 @@ use crate::keys::Action;
 use crate::panels::sequence::conversation::{ConversationDiagram, PURPOSE_ROWS, ROOM_FOR_SIDE, SIDE};
 use crate::panels::sequence::frame::Part;
 use crate::state::listening::Listening;
+use crate::state::location::Screen;
 use crate::state::{RenderContext, UiState};
-use crate::view_id::{Panel, ViewId};
+use crate::view_id::Panel;
 use crate::widgets::list::Scroll;
 use ratatui::layout::Rect;
 use rumormill_scenario::state::model::Sequence;
@@ -28,12 +29,11 @@ const DIAGRAM_SHARE: u16 = 30;
 const BYTES_WIDTH: u16 = 33;
 
 /// Opens the messages on a link, or says why there are none to open.
-pub(super) fn open(ui: &mut UiState, link: Option<Listening>) -> Outcome {
-    if link.is_none() {
-        return Outcome::Rejected("select a peer or a link first".to_owned());
+pub(super) fn open(link: Option<Listening>) -> Outcome {
+    match link {
+        Some(link) => Outcome::Open(Screen::Conversation(link)),
+        None => Outcome::rejected("select a peer or a link first"),
     }
-    ui.listening = link;
-    Outcome::Open(ViewId::Messages)
 }
 
 #[derive(Default)]
@@ -45,7 +45,7 @@ pub(crate) struct ConversationPage {
 
 impl ConversationPage {
     fn sequence(&mut self, ui: &UiState) -> Option<Arc<Sequence>> {
-        self.rows.update(&ui.snapshot, ui.listening.as_ref()?)
+        self.rows.update(&ui.snapshot, ui.listening()?)
     }
 
     fn scroll_to_top(&mut self) {
@@ -55,13 +55,12 @@ impl ConversationPage {
 }
 
 impl View for ConversationPage {
-    fn opened(&mut self, ui: &mut UiState) {
+    fn opened(&mut self, _ui: &mut UiState) {
         *self = Self::default();
-        ui.focus = DIAGRAM;
     }
 
     fn step(&mut self, ui: &mut UiState, by: isize) {
-        match ui.focus {
+        match ui.focus() {
             FIELDS => self.fields.step(by),
             BYTES => self.bytes.step(by),
             _ => {
@@ -76,14 +75,14 @@ impl View for ConversationPage {
         let sequence = self.sequence(ui);
         match action {
             Action::NextKind => return Outcome::Prompt(self.rows.ask()),
-            Action::Enter if ui.focus == DIAGRAM => {
+            Action::Enter if ui.focus() == DIAGRAM => {
                 // It stays selected while newer rows arrive.
                 self.rows.diagram.step(0, sequence.as_deref());
                 if !self.rows.unfold() {
-                    ui.focus = FIELDS;
+                    ui.set_focus(FIELDS);
                 }
             }
-            Action::Enter => ui.focus = if ui.focus == FIELDS { BYTES } else { FIELDS },
+            Action::Enter => ui.set_focus(if ui.focus() == FIELDS { BYTES } else { FIELDS }),
             Action::Back => return Outcome::Back,
             _ => {}
         }
@@ -121,7 +120,7 @@ impl View for ConversationPage {
             let (fields, bytes) = layout::top(side, layout::share(side.height, FIELDS_SHARE));
             return vec![(DIAGRAM, diagram), (FIELDS, fields), (BYTES, bytes)];
         }
-        if ctx.ui.focus == DIAGRAM {
+        if ctx.ui.focus() == DIAGRAM {
             let (diagram, purpose) = layout::bottom(area, PURPOSE_ROWS + size.border_rows() - 1);
             return vec![(DIAGRAM, diagram), (FIELDS, purpose)];
         }
@@ -132,7 +131,7 @@ impl View for ConversationPage {
     }
 
     fn draw_panel(&mut self, ctx: &mut RenderContext<'_>, area: Rect, panel: Panel) {
-        let Some(link) = &ctx.ui.listening else { return };
+        let Some(link) = ctx.ui.listening() else { return };
         // An enlarged panel is drawn without the diagram.
         self.rows.update(ctx.snapshot, link);
         match panel {

@@ -7,6 +7,7 @@ use crate::input::outcome::Outcome;
 use crate::input::popup::PopUp;
 use crate::keys::Action;
 use crate::panels::sequence::{Diagram, details};
+use crate::state::location::Screen;
 use crate::state::{RenderContext, UiState};
 use crate::view_id::Panel;
 use crate::widgets::list::{self, Scroll};
@@ -27,17 +28,19 @@ pub(crate) struct DiagramPage {
 
 impl View for DiagramPage {
     fn opened(&mut self, ui: &mut UiState) {
-        ui.focus = DIAGRAM;
-        ui.opened_row.take().iter().for_each(|row| self.diagram.open(row));
+        self.details = Scroll::default();
+        self.values = Scroll::default();
+        if let Screen::DiagramAt(row) = ui.screen() {
+            self.diagram.open(row);
+        }
     }
 
     fn show_failure(&mut self, ui: &mut UiState) {
-        (ui.focus, self.details) = (DIAGRAM, Scroll::default());
         self.diagram.select_failure(ui);
     }
 
     fn step(&mut self, ui: &mut UiState, by: isize) {
-        match ui.focus {
+        match ui.focus() {
             DETAILS => self.details.step(by),
             VALUES => self.values.step(by),
             _ => {
@@ -58,12 +61,12 @@ impl View for DiagramPage {
             Action::NextKind | Action::Columns => {
                 return Outcome::Prompt(self.diagram.ask(ui.sequence(), action == Action::Columns));
             }
-            Action::Enter if ui.focus == DIAGRAM => {
+            Action::Enter if ui.focus() == DIAGRAM => {
                 // It stays open while newer rows arrive.
                 self.diagram.step(0, ui.sequence());
-                ui.focus = DETAILS;
+                ui.set_focus(DETAILS);
             }
-            Action::Back if ui.focus != DIAGRAM => ui.focus = DIAGRAM,
+            Action::Back if ui.focus() != DIAGRAM => ui.set_focus(DIAGRAM),
             Action::Back => return Outcome::Back,
             _ => {}
         }
@@ -71,6 +74,7 @@ impl View for DiagramPage {
     }
 
     fn select(&mut self, ui: &mut UiState, row: usize) {
+        self.details = Scroll::default();
         self.diagram.select(row, ui.sequence());
     }
 
@@ -91,7 +95,7 @@ impl View for DiagramPage {
         let size = Size::of(ctx.buf.area);
         let table = list::rows(ctx.ui.planned, 1).max(MIN_DETAILS).saturating_add(size.border_rows()).min(area.height / 3);
         let (upper, lower) = layout::bottom(area, table);
-        if ctx.ui.focus == DETAILS {
+        if ctx.ui.focus() == DETAILS {
             let (diagram, details) = layout::top(upper, upper.height / 3);
             return vec![(DIAGRAM, diagram), (DETAILS, details), (VALUES, lower)];
         }

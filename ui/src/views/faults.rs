@@ -37,8 +37,12 @@ impl Faults {
 }
 
 impl View for Faults {
+    fn opened(&mut self, _ui: &mut UiState) {
+        *self = Self::default();
+    }
+
     fn show_failure(&mut self, ui: &mut UiState) {
-        ui.focus = EXPECTATIONS;
+        ui.set_focus(EXPECTATIONS);
     }
 
     fn has_panel(&self, ui: &UiState, panel: Panel) -> bool {
@@ -52,7 +56,7 @@ impl View for Faults {
     }
 
     fn step(&mut self, ui: &mut UiState, by: isize) {
-        match ui.focus {
+        match ui.focus() {
             FAULTS => self.faults.step(by, &ui.snapshot.faults, |fault| fault.number),
             TIMELINE => self.timeline = self.timeline.saturating_add(by),
             EXPECTATIONS => self.expectations.step(by),
@@ -62,21 +66,24 @@ impl View for Faults {
 
     fn perform(&mut self, action: Action, ui: &mut UiState) -> Outcome {
         match action {
-            Action::Enter if ui.focus == LINKS => {
+            Action::Enter if ui.focus() == LINKS => {
                 let link = self.links.selected(ui).and_then(|link| Listening::on_link(&ui.snapshot, link));
-                return conversation::open(ui, link);
+                return conversation::open(link);
             }
             Action::Enter if ui.snapshot.controls.faults => return self.perform(Action::UndoSelected, ui),
             // The user must see which fault is selected.
-            Action::UndoSelected if ui.focus != FAULTS => {
-                ui.focus = FAULTS;
+            Action::UndoSelected if ui.focus() != FAULTS => {
+                ui.set_focus(FAULTS);
                 return Outcome::Rejected("select a fault first: its list has the focus now".to_owned());
             }
             Action::UndoSelected if let Some(fault) = self.selected(ui) => {
                 return Outcome::Send(UserCommand::Undo(Some(fault.number)));
             }
             Action::Back if !self.has_panel(ui, FAULTS) => return Outcome::Leave,
-            Action::Back if ui.focus != FAULTS => (ui.focus, self.timeline) = (FAULTS, 0),
+            Action::Back if ui.focus() != FAULTS => {
+                ui.set_focus(FAULTS);
+                self.timeline = 0;
+            }
             Action::Back => return Outcome::Back,
             _ => return fault_keys::outcome(action, ui, Ok(None)),
         }
@@ -84,7 +91,7 @@ impl View for Faults {
     }
 
     fn select(&mut self, ui: &mut UiState, row: usize) {
-        if ui.focus == LINKS {
+        if ui.focus() == LINKS {
             self.links.select(row, ui);
         } else {
             self.faults.select(row, &ui.snapshot.faults, |fault| fault.number);
@@ -98,7 +105,7 @@ impl View for Faults {
     }
 
     fn explained(&self, ctx: &RenderContext<'_>) -> Option<(String, &'static str)> {
-        let kind = self.selected(ctx.ui).filter(|_| ctx.ui.focus == FAULTS)?.kind.into_str();
+        let kind = self.selected(ctx.ui).filter(|_| ctx.ui.focus() == FAULTS)?.kind.into_str();
         Some((kind.to_owned(), kind))
     }
 

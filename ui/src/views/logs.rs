@@ -6,8 +6,9 @@ use crate::canvas::line_writer::{width, wrap};
 use crate::input::outcome::Outcome;
 use crate::keys::Action;
 use crate::panels::relays::contains;
+use crate::state::location::Screen;
 use crate::state::{Hit, RenderContext, UiState};
-use crate::view_id::{Panel, ViewId};
+use crate::view_id::Panel;
 use crate::widgets::frame::filter_note;
 use ratatui::layout::Rect;
 use ratatui::widgets::{Scrollbar, ScrollbarOrientation, ScrollbarState, StatefulWidget as _};
@@ -48,9 +49,10 @@ pub(crate) fn is_watched_and_down(node: &Node) -> bool {
 }
 
 /// Opens the log of the selected node where it ends.
-pub(super) fn open_last_lines(ui: &mut UiState) -> ViewId {
+pub(super) fn open_last_lines(ui: &UiState) -> Outcome {
     let last = ui.snapshot.logs.iter().rfind(|line| line.node == Some(ui.node));
-    ui.open_log(Some(ui.node), last.map_or(ui.snapshot.clock.elapsed, |line| line.at))
+    let at = last.map_or(ui.snapshot.clock.elapsed, |line| line.at);
+    Outcome::Open(Screen::LogAt { node: Some(ui.node), at })
 }
 
 impl Default for Logs {
@@ -71,7 +73,7 @@ impl Default for Logs {
 impl Logs {
     fn matches(&self, line: &LogLine, ui: &UiState) -> bool {
         line.level <= self.level
-            && (!ui.one_node || line.node == Some(ui.node))
+            && (!ui.here().one_node || line.node == Some(ui.node))
             && (contains(&line.text, &self.filter) || contains(&line.target, &self.filter))
     }
 
@@ -98,18 +100,17 @@ impl Logs {
 
 impl View for Logs {
     fn opened(&mut self, ui: &mut UiState) {
-        let place = ui.log_place.take();
-        self.lines_below = 0;
-        self.following = place.is_none();
-        self.moment = place.map(|place| place.at);
-        self.seeks_moment = place.is_some();
+        *self = Self { level: self.level, filter: std::mem::take(&mut self.filter), rows: self.rows, ..Self::default() };
+        let Screen::LogAt { node, at } = *ui.screen() else { return };
 
-        let Some(place) = place else { return };
+        self.following = false;
+        self.moment = Some(at);
+        self.seeks_moment = true;
         self.filter.clear();
         self.level = self.level.max(LogLevel::Info);
-        if let Some(node) = place.node.filter(|node| ui.snapshot.node(*node).is_some()) {
+        if let Some(node) = node.filter(|node| ui.snapshot.node(*node).is_some()) {
             ui.select_node(node);
-            ui.one_node = true;
+            ui.here_mut().one_node = true;
         }
     }
 

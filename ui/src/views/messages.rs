@@ -6,11 +6,12 @@ use crate::input::outcome::Outcome;
 use crate::keys::Action;
 use crate::panels::relays::{self, Relays};
 use crate::panels::{bandwidth, kinds, trace};
+use crate::state::location::Screen;
 use crate::state::{RenderContext, UiState};
 use crate::view_id::Panel;
 use crate::widgets::list::Scroll;
 use ratatui::layout::Rect;
-use rumormill_scenario::state::model::RelayKind;
+use rumormill_scenario::state::model::{Relay, RelayKind};
 use strum::VariantArray;
 
 const LIST: Panel = 0;
@@ -34,11 +35,24 @@ pub(crate) struct Messages {
     kinds: Scroll,
 }
 
+/// The message whose path is shown.
+fn traced(ui: &UiState) -> Option<&Relay> {
+    match ui.screen() {
+        Screen::Trace(relay) => Some(relay),
+        _ => None,
+    }
+}
+
 impl View for Messages {
     fn opened(&mut self, ui: &mut UiState) {
-        self.relays.cursor.selected = None;
-        self.trace = Scroll::default();
-        ui.focus = LIST;
+        if traced(ui).is_some() {
+            self.trace = Scroll::default();
+        }
+        // A message that was opened from the list stays selected there.
+        if !ui.location.is_within_view() {
+            self.relays.cursor.selected = None;
+            self.kinds = Scroll::default();
+        }
     }
 
     fn has_panel(&self, _ui: &UiState, panel: Panel) -> bool {
@@ -46,8 +60,8 @@ impl View for Messages {
     }
 
     fn step(&mut self, ui: &mut UiState, by: isize) {
-        match ui.focus {
-            _ if ui.traced.is_some() => self.trace.step(by),
+        match ui.focus() {
+            _ if traced(ui).is_some() => self.trace.step(by),
             KINDS => self.kinds.step(by),
             _ => self.relays.step(by, ui),
         }
@@ -59,20 +73,8 @@ impl View for Messages {
             Action::NextKind => {
                 self.relays.kind = RelayKind::VARIANTS.get(self.relays.kind.map_or(0, |kind| kind as usize + 1)).copied();
             }
-            Action::Enter if ui.traced.is_none() => {
-                let selected = self.relays.selected(ui).cloned();
-                if selected.as_ref().is_some_and(|relay| relay.kind == RelayKind::Reorg) {
-                    return ui.trace(selected).map_or(Outcome::Nothing, Outcome::Open);
-                }
-                ui.traced = selected;
-                self.trace = Scroll::default();
-            }
-            Action::Back if ui.traced.take().is_some() => {
-                // Returns to where the message was opened.
-                let back = std::mem::take(&mut ui.traced_elsewhere);
-                return if back { Outcome::Leave } else { Outcome::Nothing };
-            }
-            Action::Back if ui.focus != LIST => ui.focus = LIST,
+            Action::Enter if traced(ui).is_none() => return Outcome::open_relay(self.relays.selected(ui), &ui.snapshot),
+            Action::Back if ui.focus() != LIST => ui.set_focus(LIST),
             Action::Back if self.relays.filter.is_empty() && self.relays.kind.is_some() => self.relays.kind = None,
             Action::Back => return Outcome::Back,
             _ => {}
@@ -89,20 +91,20 @@ impl View for Messages {
     }
 
     fn selection_text(&self, ui: &UiState) -> Option<String> {
-        ui.traced.as_ref().map(relays::copied_text).or_else(|| self.relays.selection_text(ui))
+        traced(ui).map(relays::copied_text).or_else(|| self.relays.selection_text(ui))
     }
 
     fn explained(&self, ctx: &RenderContext<'_>) -> Option<(String, &'static str)> {
-        if ctx.ui.traced.is_some() { Some(("hops".to_owned(), "hops")) } else { self.relays.explained(ctx.ui) }
+        if traced(ctx.ui).is_some() { Some(("hops".to_owned(), "hops")) } else { self.relays.explained(ctx.ui) }
     }
 
     fn areas(&self, ctx: &RenderContext<'_>, area: Rect) -> Vec<(Panel, Rect)> {
-        if let Some(relay) = &ctx.ui.traced {
+        if let Some(relay) = traced(ctx.ui) {
             let (list, details) = layout::bottom(area, trace::height(ctx, relay));
             return if list.height < MIN_CONTEXT {
-                vec![(ctx.ui.focus, area)]
+                vec![(ctx.ui.focus(), area)]
             } else {
-                vec![(CONTEXT, list), (ctx.ui.focus, details)]
+                vec![(CONTEXT, list), (ctx.ui.focus(), details)]
             };
         }
         if Size::of(ctx.buf.area) != Size::Full || area.width < ROOM_FOR_SIDE {
@@ -117,10 +119,10 @@ impl View for Messages {
     fn draw_panel(&mut self, ctx: &mut RenderContext<'_>, area: Rect, panel: Panel) {
         match panel {
             CONTEXT => self.relays.draw(ctx, area),
-            _ if let Some(relay) = &ctx.ui.traced => trace::draw(ctx, area, relay, &mut self.trace),
+            _ if let Some(relay) = traced(ctx.ui) => trace::draw(ctx, area, relay, &mut self.trace),
             LIST => self.relays.draw(ctx, area),
             KINDS => kinds::draw(ctx, area, &mut self.kinds),
-            _ => bandwidth::draw(ctx, area, ctx.ui.selected_node().filter(|_| ctx.ui.one_node)),
+            _ => bandwidth::draw(ctx, area, ctx.ui.selected_node().filter(|_| ctx.ui.here().one_node)),
         }
     }
 }

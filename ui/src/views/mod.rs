@@ -3,8 +3,8 @@
 
 pub(crate) mod chain;
 pub(crate) mod cluster;
-mod conversation;
-mod diagram;
+pub(crate) mod conversation;
+pub(crate) mod diagram;
 pub(crate) mod faults;
 pub(crate) mod help;
 pub(crate) mod logs;
@@ -27,10 +27,13 @@ use crate::widgets::table::Table;
 use ratatui::layout::Rect;
 use rumormill_scenario::state::model::{RunKind, Snapshot};
 
-/// A page of panels. It keeps their scroll positions and sort orders; the focus and the selected items are in the [`UiState`].
+/// A page of panels. It keeps their scroll positions and sort orders; the screen's arguments and its focus are in the location.
 pub(crate) trait View {
-    /// Called before the view is shown.
-    fn opened(&mut self, _ui: &mut UiState) {}
+    /// Called when one of its screens is opened, to drop the selections and scroll positions of an earlier visit. What the user has
+    /// set up, such as filters and columns, stays.
+    fn opened(&mut self, ui: &mut UiState);
+    /// Called when the user has gone back to one of its screens.
+    fn resumed(&mut self, _ui: &UiState) {}
     /// Called when the run has failed, and the view is shown for that reason.
     fn show_failure(&mut self, _ui: &mut UiState) {}
     /// Called after the focus moved to another panel, or a filter was accepted.
@@ -79,14 +82,15 @@ pub(crate) trait View {
     fn areas(&self, ctx: &RenderContext<'_>, area: Rect) -> Vec<(Panel, Rect)>;
     /// The same while the panel with the focus is enlarged, or is the only one that fits.
     fn enlarged_areas(&self, ctx: &RenderContext<'_>, area: Rect) -> Vec<(Panel, Rect)> {
-        vec![(ctx.ui.focus, area)]
+        vec![(ctx.ui.focus(), area)]
     }
     fn draw_panel(&mut self, ctx: &mut RenderContext<'_>, area: Rect, panel: Panel);
 
     fn draw(&mut self, ctx: &mut RenderContext<'_>, area: Rect) {
         let area = self.draw_head(ctx, area);
-        let focus = ctx.ui.focus;
-        let mut areas = if ctx.ui.enlarged || Size::of(ctx.buf.area) == Size::Tiny { Vec::new() } else { self.areas(ctx, area) };
+        let focus = ctx.ui.focus();
+        let mut areas =
+            if ctx.ui.here().enlarged || Size::of(ctx.buf.area) == Size::Tiny { Vec::new() } else { self.areas(ctx, area) };
         // Keys must not apply to a panel that is not shown.
         if areas.iter().all(|(panel, area)| *panel != focus || area.is_empty()) {
             areas = self.enlarged_areas(ctx, area);
@@ -98,14 +102,6 @@ pub(crate) trait View {
             self.draw_panel(ctx, area, panel);
         }
     }
-}
-
-/// The pages, in the order of [`UiState::page`].
-pub(crate) fn create_all() -> Vec<Box<dyn View>> {
-    let mut pages: Vec<_> = ViewId::ALL.iter().map(|view| view.create()).collect();
-    pages.push(Box::<diagram::DiagramPage>::default());
-    pages.push(Box::<conversation::ConversationPage>::default());
-    pages
 }
 
 impl ViewId {

@@ -55,8 +55,13 @@ fn has_long_download(node: &Node) -> bool {
 }
 
 impl View for NodePage {
+    fn opened(&mut self, _ui: &mut UiState) {
+        self.events = Events::default();
+        self.relays.cursor.selected = None;
+    }
+
     fn step(&mut self, ui: &mut UiState, by: isize) {
-        match ui.focus {
+        match ui.focus() {
             RELAYS => self.relays.step(by, ui),
             EVENTS => self.events.step(by, ui),
             _ => self.peers.step(ui, by),
@@ -65,17 +70,20 @@ impl View for NodePage {
 
     fn perform(&mut self, action: Action, ui: &mut UiState) -> Outcome {
         match action {
-            Action::Left | Action::Right => ui.choose_node(action),
-            Action::Enter if ui.focus == RELAYS => {
-                return ui.trace(self.relays.selected(ui).cloned()).map_or(Outcome::Nothing, Outcome::Open);
+            Action::Left | Action::Right => {
+                ui.choose_node(action);
+                self.opened(ui);
             }
-            Action::Enter if ui.focus == EVENTS => return self.events.open(ui),
-            Action::Enter if ui.focus == CHAIN => return Outcome::Open(ViewId::Chain),
-            Action::Enter if ui.selected_node().is_some_and(is_watched_and_down) => return Outcome::Open(open_last_lines(ui)),
+            Action::Enter if ui.focus() == RELAYS => {
+                return Outcome::open_relay(self.relays.selected(ui), &ui.snapshot);
+            }
+            Action::Enter if ui.focus() == EVENTS => return self.events.open(ui),
+            Action::Enter if ui.focus() == CHAIN => return Outcome::open_view(ViewId::Chain),
+            Action::Enter if ui.selected_node().is_some_and(is_watched_and_down) => return open_last_lines(ui),
             Action::Enter if let Some(peer) = self.selected_peer(ui) => {
-                return conversation::open(ui, Some(Listening::to_peer(ui.node, peer)));
+                return conversation::open(Some(Listening::to_peer(ui.node, peer)));
             }
-            Action::Enter => return Outcome::Open(ViewId::Peers),
+            Action::Enter => return Outcome::open_view(ViewId::Peers),
             Action::Back => return Outcome::Back,
             Action::Connect | Action::Ban | Action::Forget => {
                 return peer_keys::outcome(action, ui, self.selected_peer(ui));
@@ -86,13 +94,13 @@ impl View for NodePage {
     }
 
     fn focused(&mut self, ui: &mut UiState) {
-        if ui.focus == DOWNLOAD {
-            ui.focus = PEERS;
+        if ui.focus() == DOWNLOAD {
+            ui.set_focus(PEERS);
         }
     }
 
     fn select(&mut self, ui: &mut UiState, row: usize) {
-        match ui.focus {
+        match ui.focus() {
             RELAYS => self.relays.select(row, ui),
             EVENTS => self.events.select(row, ui),
             _ => self.peers.select(ui, row),
@@ -100,7 +108,7 @@ impl View for NodePage {
     }
 
     fn selected_peer<'a>(&self, ui: &'a UiState) -> Option<PeerRow<'a>> {
-        if ui.focus == PEERS { self.peers.selected(ui) } else { None }
+        if ui.focus() == PEERS { self.peers.selected(ui) } else { None }
     }
 
     fn has_panel(&self, ui: &UiState, panel: Panel) -> bool {
@@ -112,11 +120,11 @@ impl View for NodePage {
     }
 
     fn filter(&mut self, ui: &UiState) -> Option<&mut String> {
-        Some(if ui.focus == RELAYS { &mut self.relays.filter } else { &mut self.peers.table.filter })
+        Some(if ui.focus() == RELAYS { &mut self.relays.filter } else { &mut self.peers.table.filter })
     }
 
     fn selection_text(&self, ui: &UiState) -> Option<String> {
-        match ui.focus {
+        match ui.focus() {
             PEERS => self.peers.selected(ui).map(|row| row.address().unwrap_or(row.key()).to_owned()),
             RELAYS => self.relays.selection_text(ui),
             EVENTS => self.events.selected(ui).map(|event| event.text.clone()),
@@ -125,7 +133,7 @@ impl View for NodePage {
     }
 
     fn explained(&self, ctx: &RenderContext<'_>) -> Option<(String, &'static str)> {
-        match ctx.ui.focus {
+        match ctx.ui.focus() {
             PEERS => Some(("reputation".to_owned(), "reputation")),
             RELAYS => self.relays.explained(ctx.ui),
             _ => None,

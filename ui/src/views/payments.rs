@@ -26,8 +26,13 @@ pub(crate) struct PaymentsPage {
 }
 
 impl View for PaymentsPage {
+    fn opened(&mut self, _ui: &mut UiState) {
+        let earlier = std::mem::take(self);
+        self.payments.filter = earlier.payments.filter;
+    }
+
     fn step(&mut self, ui: &mut UiState, by: isize) {
-        if ui.focus == BALANCES { Balances::step(ui, by) } else { self.payments.step(ui, by) }
+        if ui.focus() == BALANCES { Balances::step(ui, by) } else { self.payments.step(ui, by) }
     }
 
     fn perform(&mut self, action: Action, ui: &mut UiState) -> Outcome {
@@ -38,7 +43,7 @@ impl View for PaymentsPage {
             _ => return Outcome::Nothing,
         };
         let selected =
-            self.payments.selected(ui).filter(|_| ui.focus != BALANCES).ok_or_else(|| "select a payment first".to_owned());
+            self.payments.selected(ui).filter(|_| ui.focus() != BALANCES).ok_or_else(|| "select a payment first".to_owned());
         selected.and_then(|payment| replace(&ui.snapshot, payment)).unwrap_or_else(Outcome::Rejected)
     }
 
@@ -51,7 +56,7 @@ impl View for PaymentsPage {
     }
 
     fn selection_text(&self, ui: &UiState) -> Option<String> {
-        match ui.focus {
+        match ui.focus() {
             BALANCES => ui.selected_node().map(|node| node.id.clone()),
             _ => self.payments.selected(ui).map(|payment| payment.id.to_string()),
         }

@@ -47,8 +47,9 @@ impl Peers {
 }
 
 impl View for Peers {
-    fn opened(&mut self, ui: &mut UiState) {
-        ui.focus = TABLE;
+    fn opened(&mut self, _ui: &mut UiState) {
+        self.details = PeerDetails::default();
+        self.address_book = Scroll::default();
     }
 
     fn has_panel(&self, ui: &UiState, panel: Panel) -> bool {
@@ -60,7 +61,7 @@ impl View for Peers {
     }
 
     fn step(&mut self, ui: &mut UiState, by: isize) {
-        match ui.focus {
+        match ui.focus() {
             DETAILS => self.details.step(by),
             ADDRESS_BOOK => self.address_book.step(by),
             _ => {
@@ -74,15 +75,16 @@ impl View for Peers {
         match action {
             Action::Left | Action::Right => {
                 ui.choose_node(action);
-                ui.focus = TABLE;
+                ui.set_focus(TABLE);
+                self.opened(ui);
             }
-            Action::Enter if ui.focus == TABLE => {
-                return conversation::open(ui, self.table.selected(ui).map(|peer| Listening::to_peer(ui.node, peer)));
+            Action::Enter if ui.focus() == TABLE => {
+                return conversation::open(self.table.selected(ui).map(|peer| Listening::to_peer(ui.node, peer)));
             }
             Action::Enter => {
                 if let Ok(Some(index)) = self.selected_link(ui) {
                     ui.select_node(index);
-                    return Outcome::Open(ViewId::Node);
+                    return Outcome::open_view(ViewId::Node);
                 }
             }
             Action::Back => return Outcome::Back,
@@ -96,6 +98,7 @@ impl View for Peers {
 
     fn select(&mut self, ui: &mut UiState, row: usize) {
         self.table.select(ui, row);
+        self.details = PeerDetails::default();
     }
 
     fn selected_peer<'a>(&self, ui: &'a UiState) -> Option<PeerRow<'a>> {

@@ -10,6 +10,7 @@ use crate::panels::peer_table::Peers;
 use crate::panels::progress::{Progress, is_syncing};
 use crate::panels::{bandwidth, chain, downloads};
 use crate::state::listening::Listening;
+use crate::state::location::Screen;
 use crate::state::{Condition, RenderContext, UiState};
 use crate::view_id::{Panel, ViewId};
 use crate::widgets::list::rows;
@@ -33,8 +34,6 @@ const MIN_BAR: usize = 8;
 const MAX_BAR: usize = 60;
 
 pub(crate) struct SyncPage {
-    /// Whether Esc returns to the table of all nodes.
-    from_table: bool,
     nodes: Progress,
     peers: Peers,
     blocks: Blocks,
@@ -43,7 +42,6 @@ pub(crate) struct SyncPage {
 impl Default for SyncPage {
     fn default() -> Self {
         Self {
-            from_table: false,
             nodes: Progress::default(),
             peers: Peers::new("downloads", downloads::TITLES, &downloads::SORT_KEYS),
             blocks: Blocks::default(),
@@ -65,50 +63,43 @@ const fn phase_label(phase: SyncPhase) -> &'static str {
     }
 }
 
-impl SyncPage {
-    fn show_node(&mut self, ui: &mut UiState, one_node: bool) {
-        self.from_table = one_node;
-        ui.one_node = one_node;
-        ui.focus = LIST;
-    }
-}
-
 impl View for SyncPage {
     fn opened(&mut self, ui: &mut UiState) {
-        self.show_node(ui, ui.one_node || ui.snapshot.nodes.len() == 1);
-        self.from_table = false;
+        self.blocks = Blocks::default();
+        ui.here_mut().one_node = matches!(ui.screen(), Screen::Downloads) || ui.snapshot.nodes.len() == 1;
     }
 
     /// Selects a visible node, so that keys apply to the highlighted row.
     fn focused(&mut self, ui: &mut UiState) {
-        if !ui.one_node {
+        if !ui.here().one_node {
             self.nodes.step(ui, 0);
         }
     }
 
     fn step(&mut self, ui: &mut UiState, by: isize) {
-        match ui.focus {
+        match ui.focus() {
             BLOCKS => self.blocks.step(by, ui),
-            _ if ui.one_node => self.peers.step(ui, by),
+            _ if ui.here().one_node => self.peers.step(ui, by),
             _ => self.nodes.step(ui, by),
         }
     }
 
     fn perform(&mut self, action: Action, ui: &mut UiState) -> Outcome {
         match action {
-            Action::AllNodes => self.show_node(ui, false),
-            Action::Left | Action::Right | Action::Enter if !ui.one_node => self.show_node(ui, true),
+            Action::AllNodes if matches!(ui.screen(), Screen::Downloads) => return Outcome::Leave,
+            Action::AllNodes => {
+                ui.choose_node(action);
+                ui.set_focus(LIST);
+            }
+            Action::Left | Action::Right | Action::Enter if !ui.here().one_node => return Outcome::Open(Screen::Downloads),
             Action::Left | Action::Right => ui.choose_node(action),
             Action::Enter
-                if ui.focus == LIST
+                if ui.focus() == LIST
                     && let Some(peer) = self.peers.selected(ui) =>
             {
-                return conversation::open(ui, Some(Listening::to_peer(ui.node, peer)));
+                return conversation::open(Some(Listening::to_peer(ui.node, peer)));
             }
-            Action::Enter => return Outcome::Open(ViewId::Peers),
-            Action::Back if self.from_table && ui.focus == LIST && self.peers.table.filter.is_empty() => {
-                self.show_node(ui, false);
-            }
+            Action::Enter => return Outcome::open_view(ViewId::Peers),
             Action::Back => return Outcome::Back,
             _ => {}
         }
@@ -116,16 +107,16 @@ impl View for SyncPage {
     }
 
     fn select(&mut self, ui: &mut UiState, row: usize) {
-        if ui.focus == BLOCKS { self.blocks.select(row, ui) } else { self.peers.select(ui, row) }
+        if ui.focus() == BLOCKS { self.blocks.select(row, ui) } else { self.peers.select(ui, row) }
     }
 
     fn table(&mut self, ui: &UiState) -> Option<&mut Table> {
-        Some(if ui.one_node { &mut self.peers.table } else { &mut self.nodes.0 })
+        Some(if ui.here().one_node { &mut self.peers.table } else { &mut self.nodes.0 })
     }
 
     fn selection_text(&self, ui: &UiState) -> Option<String> {
         let node = ui.selected_node()?;
-        let peer = if ui.one_node { self.peers.selected(ui) } else { None };
+        let peer = if ui.here().one_node { self.peers.selected(ui) } else { None };
         Some(peer.and_then(|row| row.address()).unwrap_or(node.address_or_name()).to_owned())
     }
 
@@ -135,7 +126,7 @@ impl View for SyncPage {
 
     fn draw_head(&mut self, ctx: &mut RenderContext<'_>, area: Rect) -> Rect {
         let is_tiny = Size::of(ctx.buf.area) == Size::Tiny;
-        if !ctx.ui.one_node {
+        if !ctx.ui.here().one_node {
             let (head, rest) = layout::top(area, u16::from(!is_tiny));
             draw_summary(ctx, head);
             return rest;
@@ -152,7 +143,7 @@ impl View for SyncPage {
         let size = Size::of(ctx.buf.area);
         let table_rows = |count: usize| rows(count.max(1), size.border_rows() + 1);
         let block_rows = layout::share(area.height, 36);
-        if !ctx.ui.one_node {
+        if !ctx.ui.here().one_node {
             let (nodes, rest) = layout::top(area, table_rows(ctx.expected_nodes()));
             if rest.height < MIN_BLOCKS {
                 return vec![(LIST, area)];
@@ -175,7 +166,7 @@ impl View for SyncPage {
     fn draw_panel(&mut self, ctx: &mut RenderContext<'_>, area: Rect, panel: Panel) {
         let Some(node) = ctx.ui.selected_node() else { return };
         match panel {
-            LIST if !ctx.ui.one_node => self.nodes.draw(ctx, area),
+            LIST if !ctx.ui.here().one_node => self.nodes.draw(ctx, area),
             LIST => self.peers.draw_columns(ctx, area, node, downloads::peer_cells(node), downloads::stretch_window),
             BLOCKS if is_syncing(node) && node.sync.target > node.height => downloads::map(ctx, area, node),
             BLOCKS => self.blocks.draw(ctx, area, node),

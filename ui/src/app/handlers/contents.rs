@@ -3,6 +3,8 @@
 use crate::input::outcome::Outcome;
 use crate::keys::Action;
 use crate::state::UiState;
+use crate::state::location::Screen;
+use crate::view_id::ViewId;
 use crate::views::View;
 
 pub(crate) fn perform(action: Action, view: &dyn View, ui: &mut UiState) -> Outcome {
@@ -23,16 +25,13 @@ fn next_network(ui: &mut UiState) -> Outcome {
 }
 
 /// Switches between the sequence diagram and the relayed messages. The messages on a link have no such choice.
-fn toggle_diagram(ui: &mut UiState) -> Outcome {
-    if ui.listening.is_some() {
+fn toggle_diagram(ui: &UiState) -> Outcome {
+    if ui.listening().is_some() {
         return Outcome::Nothing;
     }
     if ui.snapshot.sequence.is_none() {
         return Outcome::rejected("the diagram shows the messages of custom protocols, and this run has none");
     }
 
-    ui.lists_relays = ui.shows_diagram();
-    ui.traced = None;
-    ui.focus = 0;
-    Outcome::Nothing
+    Outcome::Switch(if ui.shows_diagram() { Screen::Relays } else { Screen::View(ViewId::Messages) })
 }

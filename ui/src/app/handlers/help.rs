@@ -4,6 +4,7 @@ use super::pages::Pages;
 use crate::input::outcome::Outcome;
 use crate::keys::Action;
 use crate::state::UiState;
+use crate::state::location::Overlay;
 use crate::views::help::Help;
 use crate::widgets::list::row_step;
 
@@ -13,16 +14,18 @@ pub(super) const fn takes(action: Action) -> bool {
 }
 
 /// The key for help opens the short one, goes on to the full one, and closes that.
-pub(crate) fn perform(action: Action, pages: &mut Pages, ui: &UiState) -> Outcome {
-    let Some(help) = &mut pages.help else {
+pub(crate) fn perform(action: Action, pages: &mut Pages, ui: &mut UiState) -> Outcome {
+    if !ui.location.shows(Overlay::Help) {
         let can_filter = pages.view(ui).filter(ui).is_some();
-        pages.help = Some(Help { can_filter, ..Help::default() });
+        pages.help = Help { can_filter, ..Help::default() };
+        ui.location.cover(Overlay::Help);
         return Outcome::Nothing;
-    };
+    }
 
+    let help = &mut pages.help;
     match action {
         Action::Help if !help.is_full => *help = Help { is_full: true, ..Help::default() },
-        Action::Help | Action::Back => pages.help = None,
+        Action::Help | Action::Back => ui.location.pop(),
         _ if let Some(by) = row_step(action, pages.rows) => help.scroll.step(by),
         _ => {}
     }

@@ -11,11 +11,9 @@ pub(super) mod popup;
 pub(super) mod problems;
 pub(super) mod run;
 pub(super) mod table;
-pub(super) mod tampering;
 pub(super) mod typing;
 
 use crate::keys::{Action, InputMode};
-use crate::state::UiState;
 
 /// Who performs an action. Unless it says otherwise, that is `perform` in the module of the same name.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -24,7 +22,7 @@ pub(super) enum Handler {
     Run,
     /// Which moment of the run is shown, and how fast it goes on.
     Playback,
-    /// Which view is open, and which of its panels has the focus.
+    /// Which screen is open, and which of its panels has the focus.
     Pages,
     /// The selected row of the panel with the focus: [`Pages::move_selection`](pages::Pages::move_selection).
     Rows,
@@ -36,13 +34,9 @@ pub(super) enum Handler {
     /// Whatever depends on the open view: [`View::perform`](crate::views::View::perform). Views pass the keys of faults on to
     /// `input::fault_keys`, with what they have selected.
     View,
-    /// A command, a filter or an amount.
+    /// A command or a filter.
     Typing,
     PopUp,
-    /// A copy of blocks on the stage.
-    Tampering,
-    /// A text to hash on the stage: [`tampering::edit_text`].
-    Hashing,
     /// Opens the list of problems, which then gets every action first.
     Problems,
     /// The action has had its effect before it is routed.
@@ -51,14 +45,11 @@ pub(super) enum Handler {
 
 impl Handler {
     /// What covers the views takes the actions that it has a use for. All others have one handler each.
-    pub(super) fn of(action: Action, mode: InputMode, ui: &UiState) -> Self {
+    pub(super) fn of(action: Action, mode: InputMode) -> Self {
         let usual = Self::usual(action);
         match mode {
             InputMode::PopUp | InputMode::Form if action != Action::Quit => Self::PopUp,
             InputMode::Help if help::takes(action) || usual == Self::Rows => Self::Help,
-            InputMode::Stage if tampering::takes(action) && ui.shown_copy().is_some() => Self::Tampering,
-            InputMode::Stage if action == Action::Enter && ui.shows_hashed_text() => Self::Hashing,
-            InputMode::HashedText if action == Action::CancelInput || action.erases_backward() => Self::Hashing,
             _ => usual,
         }
     }
@@ -72,7 +63,7 @@ impl Handler {
             SeekBack | SeekForward | PreviousMark | NextMark | Home | End => Self::Playback,
             NextStep | PreviousStep | Autoplay => Self::Playback,
 
-            Show(_) | NextView | PreviousView | Stage | NextPanel | PreviousPanel | Enlarge | Back => Self::Pages,
+            Show(_) | NextView | PreviousView | NextPanel | PreviousPanel | Enlarge | Back => Self::Pages,
             Up | Down | PageUp | PageDown | HalfPageUp | HalfPageDown | First | Last => Self::Rows,
             Help => Self::Help,
             Copy | ResetCounters | NextNetwork | Diagram => Self::Contents,
@@ -91,11 +82,12 @@ impl Handler {
             DeleteInputCharacter | DeleteNextCharacter | DeleteWord | EmptyInput => Self::Typing,
 
             Confirm | Cancel | PreviousField | NextField | Decrease | Increase | DeleteCharacter => Self::PopUp,
-            EditPayment | Remine => Self::Tampering,
             Problems => Self::Problems,
 
             // The terminal carries out the first two, and `App::act` the third.
             Suspend | Redraw | Describe => Self::Nobody,
+            // The stage takes its own keys first.
+            Stage | EditPayment | Remine => Self::Nobody,
         }
     }
 }
@@ -106,7 +98,7 @@ mod tests {
     use crate::view_id::ViewId;
 
     fn handlers<const N: usize>(mode: InputMode, actions: [Action; N]) -> [Handler; N] {
-        actions.map(|action| Handler::of(action, mode, &UiState::default()))
+        actions.map(|action| Handler::of(action, mode))
     }
 
     #[test]
@@ -121,10 +113,5 @@ mod tests {
         let actions = [Action::Down, Action::NextPanel, Action::Pause];
         assert_eq!(handlers(InputMode::View(ViewId::Logs), actions), [Handler::Rows, Handler::Pages, Handler::Playback]);
         assert_eq!(handlers(InputMode::Help, actions), [Handler::Help, Handler::Help, Handler::Playback]);
-    }
-
-    #[test]
-    fn stage_without_a_copy_of_blocks_leaves_the_keys_to_the_first_view() {
-        assert_eq!(handlers(InputMode::Stage, [Action::Down, Action::Enter]), [Handler::Rows, Handler::View]);
     }
 }

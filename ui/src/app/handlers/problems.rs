@@ -54,8 +54,8 @@ pub(crate) fn perform(action: Action, list: &mut Problems, page_rows: u16, ui: &
 /// Selects the subject of a problem in the [`home`] view. Returns what to perform there: the same action, except that Enter opens the
 /// view with the subject's details.
 pub(crate) fn select_subject(problem: Option<&Problem>, action: Action, ui: &mut UiState) -> Action {
-    ui.focus = 0;
-    ui.link_to = None;
+    ui.set_focus(0);
+    ui.here_mut().link_to = None;
     if let Some(node) = problem.and_then(node_of) {
         ui.select_node(node);
     }

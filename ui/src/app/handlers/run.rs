@@ -7,6 +7,7 @@ use crate::keys::Action;
 use crate::state::UiState;
 use crate::state::peer_rows::PeerRow;
 use crate::views::View;
+use rumormill_scenario::preset::Fault;
 use rumormill_scenario::state::model::UserCommand;
 
 pub(crate) fn perform(action: Action, view: &dyn View, ui: &UiState) -> Outcome {
@@ -34,6 +35,15 @@ pub(crate) fn with_known_address(mut command: UserCommand, ui: &UiState) -> User
     command
 }
 
+/// Whether a command is what nodes are marked for.
+pub(crate) const fn uses_up_marks(command: &UserCommand) -> bool {
+    let UserCommand::Inject(fault) = command else { return false };
+    matches!(
+        fault.kind,
+        Fault::Connect { .. } | Fault::Unlink { .. } | Fault::Partition { .. } | Fault::Add { .. } | Fault::DoubleSpend { .. }
+    )
+}
+
 /// Tells the run when the user opens or leaves the messages on a link.
 #[derive(Default)]
 pub(crate) struct Listener {
@@ -43,7 +53,7 @@ pub(crate) struct Listener {
 
 impl Listener {
     pub(crate) fn update(&mut self, ui: &UiState) -> Option<UserCommand> {
-        let link = ui.listening.as_ref().map(|link| (link.node, link.peer.clone()));
+        let link = ui.listening().map(|link| (link.node, link.peer.clone()));
         // A recording has all that it will ever have.
         if link == self.link || ui.snapshot.recording.is_some() {
             return None;

@@ -5,11 +5,10 @@ use crate::input::outcome::Outcome;
 use crate::input::popup::PopUp;
 use crate::keys::Action;
 use crate::state::UiState;
-use crate::view_id::ViewId;
 
 pub(crate) fn perform(action: Action, pages: &mut Pages, ui: &mut UiState) -> Outcome {
     // The columns of a diagram are its nodes, which it chooses itself.
-    if pages.current() == ViewId::Messages && ui.shows_diagram() {
+    if ui.shows_diagram() {
         return pages.view(ui).perform(action, ui);
     }
     let Some(table) = pages.view(ui).table(ui) else {

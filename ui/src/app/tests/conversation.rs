@@ -48,13 +48,13 @@ fn enter_on_a_peer_or_a_link_asks_for_its_messages_until_the_user_leaves() {
         press(&mut app, "1");
         app.ui.select_node(0);
         press(&mut app, keys);
-        let view = app.pages.current();
+        let view = app.ui.view();
 
         let id = app.ui.snapshot.nodes[peer].id.clone();
         assert_eq!(press(&mut app, "\n"), Some(UserCommand::Listen(Some((node, id)))), "{keys}");
         assert!(screen(&mut app, 80, 24).contains("asking the node"));
         assert_eq!(press_code(&mut app, KeyCode::Esc), Some(UserCommand::Listen(None)), "{keys}");
-        assert_eq!(app.pages.current(), view);
+        assert_eq!(app.ui.view(), view);
     }
 
     for key in ["4", "6"] {

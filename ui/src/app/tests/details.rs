@@ -58,7 +58,7 @@ fn reorg_is_one_row_that_opens() {
     press(&mut app, "4/reorg\n\n");
     assert!(page(&mut app).contains("Reorg above block"));
     press_code(&mut app, KeyCode::Esc);
-    assert_eq!(app.pages.current(), ViewId::Messages);
+    assert_eq!(app.ui.view(), ViewId::Messages);
 }
 
 #[test]

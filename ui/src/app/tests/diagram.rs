@@ -171,7 +171,7 @@ fn missed_expectation_without_a_protocol_opens_the_expectations() {
             ..Snapshot::clone(&state.snapshot(Default::default()))
         };
         let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, snapshot);
-        assert!(app.pages.current() == view && !app.playback.is_frozen() && page(&mut app).contains("it is missed"));
+        assert!(app.ui.view() == view && !app.playback.is_frozen() && page(&mut app).contains("it is missed"));
     }
 }
 

@@ -34,7 +34,7 @@ fn check_key(action: Action) {
         }
         Action::NextView | Action::PreviousView => {
             act(&mut app, action);
-            assert_eq!(app.pages.current(), if action == Action::NextView { ViewId::Node } else { ViewId::Payments });
+            assert_eq!(app.ui.view(), if action == Action::NextView { ViewId::Node } else { ViewId::Payments });
         }
         Action::Stage => super::stage::check_return(action),
         Action::NextStep | Action::PreviousStep | Action::Autoplay => super::stage::check_slide_key(action),
@@ -42,7 +42,7 @@ fn check_key(action: Action) {
         Action::EditPayment | Action::Remine => {}
         Action::Show(view) => {
             act(&mut app, action);
-            assert_eq!(app.pages.current(), view);
+            assert_eq!(app.ui.view(), view);
         }
         Action::Down => {
             act(&mut app, action);
@@ -85,12 +85,12 @@ fn check_key(action: Action) {
         Action::NextPanel => {
             act(&mut app, action);
             act(&mut app, Action::Enter);
-            assert_eq!(app.pages.current(), ViewId::Logs, "they have the details of an event");
+            assert_eq!(app.ui.view(), ViewId::Logs, "they have the details of an event");
         }
         Action::Problems => {
             act(&mut app, action);
             act(&mut app, Action::Enter);
-            assert_eq!((app.pages.current(), app.ui.node), (ViewId::Node, 2), "the first problem is about n2");
+            assert_eq!((app.ui.view(), app.ui.node), (ViewId::Node, 2), "the first problem is about n2");
         }
         Action::PreviousPanel => {
             act(&mut app, Action::NextPanel);
@@ -108,7 +108,7 @@ fn check_key(action: Action) {
         }
         Action::Enter => {
             act(&mut app, action);
-            assert_eq!(app.pages.current(), ViewId::Node);
+            assert_eq!(app.ui.view(), ViewId::Node);
             act(&mut app, action);
             assert!(page(&mut app).contains("Messages with n1"), "n0's first peer is n1");
         }
@@ -116,14 +116,14 @@ fn check_key(action: Action) {
             act(&mut app, Action::Enter);
             act(&mut app, Action::Enter);
             act(&mut app, action);
-            assert_eq!(app.pages.current(), ViewId::Node);
+            assert_eq!(app.ui.view(), ViewId::Node);
             act(&mut app, action);
-            assert_eq!(app.pages.current(), ViewId::Cluster);
+            assert_eq!(app.ui.view(), ViewId::Cluster);
             act(&mut app, action);
-            assert_eq!(app.pages.current(), ViewId::Cluster);
+            assert_eq!(app.ui.view(), ViewId::Cluster);
             act(&mut app, Action::Help);
             act(&mut app, action);
-            assert!(app.pages.help.is_none());
+            assert!(!app.ui.location.shows(Overlay::Help));
         }
         Action::Topology => {
             act(&mut app, action);
@@ -174,7 +174,7 @@ fn check_key(action: Action) {
         Action::CommandLine => {
             act(&mut app, action);
             press(&mut app, "n7\n");
-            assert_eq!((app.pages.current(), app.ui.node), (ViewId::Node, 7));
+            assert_eq!((app.ui.view(), app.ui.node), (ViewId::Node, 7));
         }
         Action::Complete | Action::PreviousCandidate => {
             act(&mut app, Action::CommandLine);
@@ -340,13 +340,13 @@ fn check_run_key(app: &mut App, action: Action) {
             assert!(page(app).contains("mark one node with v"));
             press(app, "vj");
             assert_eq!(act(app, action), Some(UserCommand::inject(Fault::Unlink { from: 1, to: 0 }, None)));
-            press(app, "jj");
+            press(app, "gvjjj");
             assert_eq!(act(app, action), Some(UserCommand::inject(Fault::Connect { from: 3, to: 0 }, None)));
         }
         Action::NextLink => {
             for to in [Some(1), Some(4), Some(7), None] {
                 act(app, action);
-                assert_eq!(app.ui.link_to, to);
+                assert_eq!(app.ui.here().link_to, to);
             }
             act(app, action);
             assert!(page(app).contains("link n0-n1"));
@@ -354,7 +354,7 @@ fn check_run_key(app: &mut App, action: Action) {
             let cut = Fault::link(0, Some(1), LinkChange::cut());
             assert_eq!(act(app, Action::Confirm), Some(UserCommand::inject(cut, LINK_FAULT)));
             act(app, Action::Back);
-            assert_eq!(app.ui.link_to, None);
+            assert_eq!(app.ui.here().link_to, None);
         }
         Action::Mark => {
             act(app, action);
@@ -612,7 +612,7 @@ fn popup_receives_all_keys() {
     let mut app = app();
     act(&mut app, Action::Kill);
     assert_eq!(press(&mut app, "qP8x"), None, "letters have no effect");
-    assert_eq!(app.pages.current(), ViewId::Cluster);
+    assert_eq!(app.ui.view(), ViewId::Cluster);
     let control_c = Key { code: KeyCode::Char('c'), control: true };
     assert_eq!(app.handle(&Input::Key(control_c)), Some(UserCommand::Quit));
 }

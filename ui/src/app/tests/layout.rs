@@ -15,7 +15,7 @@ fn panels(app: &mut App) -> Vec<(ViewId, (u16, u16), Vec<Rect>)> {
         press(app, &view.digit().to_string());
         drawn(app, screen.0, screen.1);
         let areas = app.hits.iter().filter(|(_, hit)| matches!(hit, Hit::Panel(_)));
-        panels.push((app.pages.current(), screen, areas.map(|(area, _)| *area).collect()));
+        panels.push((app.ui.view(), screen, areas.map(|(area, _)| *area).collect()));
     }
     panels
 }

@@ -87,6 +87,7 @@ mod diagram;
 mod dozen;
 mod keys;
 mod layout;
+mod location;
 mod network;
 mod payments;
 mod peers;
@@ -404,7 +405,7 @@ fn mouse_selects_and_scrolls() {
     assert_eq!(app.ui.node, 2);
     page(&mut app);
     click(&mut app, 26, 1);
-    assert_eq!(app.pages.current(), ViewId::Peers);
+    assert_eq!(app.ui.view(), ViewId::Peers);
     click(&mut app, 299, 199);
 }
 
@@ -425,7 +426,7 @@ fn only_node_and_peers_begin_with_one_node() {
     let mut scopes = |digits: &str| -> Vec<bool> {
         let show = |digit: char| {
             press(&mut app, &digit.to_string());
-            app.ui.one_node
+            app.ui.here().one_node
         };
         digits.chars().map(show).collect()
     };
@@ -450,22 +451,22 @@ fn dashboard_follows_the_story() {
     (snapshot.clock.mode, snapshot.clock.elapsed) = (rumormill_scenario::state::model::ClockMode::Paused, Duration::from_secs(5));
     snapshot.story.push(moment("There are two branches now.", Some("chain")));
     app.set_snapshot(Arc::new(snapshot.clone()));
-    assert_eq!((app.pages.current(), app.ui.node), (ViewId::Chain, 3));
+    assert_eq!((app.ui.view(), app.ui.node), (ViewId::Chain, 3));
     let page = text(&drawn(&mut app, 100, 30));
     assert!(page.contains("There are two branches now.") && page.contains("press P to continue"), "{page}");
     // The user can go elsewhere until the story goes on.
     press(&mut app, "1");
     app.set_snapshot(Arc::new(snapshot.clone()));
-    assert_eq!(app.pages.current(), ViewId::Cluster);
+    assert_eq!(app.ui.view(), ViewId::Cluster);
     snapshot.story.push(moment("Here is why.", Some("faults")));
     snapshot.clock.elapsed = Duration::from_secs(9);
     app.set_snapshot(Arc::new(snapshot.clone()));
-    assert_eq!(app.pages.current(), ViewId::Cluster, "somebody reads it");
+    assert_eq!(app.ui.view(), ViewId::Cluster, "somebody reads it");
     assert!(text(&drawn(&mut app, 100, 30)).contains("press 7"));
     press(&mut app, "P");
     snapshot.story.push(moment("Here is when.", Some("chain")));
     app.set_snapshot(Arc::new(snapshot.clone()));
-    assert_eq!(app.pages.current(), ViewId::Chain);
+    assert_eq!(app.ui.view(), ViewId::Chain);
     snapshot.story.push(moment("One of them is gone.", None));
     // The user paused it again later.
     snapshot.clock.elapsed = Duration::from_secs(9);

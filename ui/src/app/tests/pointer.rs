@@ -27,9 +27,9 @@ fn hints_do_what_their_keys_do() {
         assert_eq!(app.ui.node, node, "{hint}");
     }
     click(&mut app, "? help");
-    assert!(app.pages.help.is_some());
+    assert!(app.ui.location.shows(Overlay::Help));
     click(&mut app, "6 Chain");
-    assert!(app.pages.help.is_none() && app.pages.current() == ViewId::Chain);
+    assert!(!app.ui.location.shows(Overlay::Help) && app.ui.view() == ViewId::Chain);
     assert_eq!(click(&mut app, "q quit"), Some(UserCommand::Quit));
 }
 
@@ -45,7 +45,7 @@ fn pop_up_is_filled_in_with_clicks() {
     let command = click(&mut clicked, "Enter applies");
     press(&mut typed, "l");
     press_code(&mut typed, KeyCode::Down);
-    assert!(command.is_some() && clicked.pages.current() == ViewId::Cluster);
+    assert!(command.is_some() && clicked.ui.view() == ViewId::Cluster);
     assert_eq!(command, press(&mut typed, "+\n"));
     click(&mut clicked, "x kill");
     assert_eq!((click(&mut clicked, "Esc cancels"), clicked.popup), (None, None));

@@ -56,7 +56,7 @@ fn keys_apply_to_the_node_of_the_selected_problem() {
     act(&mut app, Action::First);
     assert_eq!(app.ui.node, 0);
     act(&mut app, Action::Enter);
-    assert_eq!(app.pages.current(), ViewId::Node);
+    assert_eq!(app.ui.view(), ViewId::Node);
 }
 
 #[test]

@@ -26,9 +26,9 @@ fn first_page_shows_a_node_and_nothing_of_a_cluster() {
 fn views_of_a_cluster_are_skipped() {
     let mut app = single_node(snapshots::single_node(snapshots::TICK));
     press(&mut app, "1");
-    assert_eq!(app.pages.current(), ViewId::Node);
+    assert_eq!(app.ui.view(), ViewId::Node);
     press_code(&mut app, KeyCode::BackTab);
-    assert_eq!(app.pages.current(), ViewId::Payments);
+    assert_eq!(app.ui.view(), ViewId::Payments);
 }
 
 #[test]

@@ -1,7 +1,7 @@
 //! The newest blocks as cards, from left to right by height, with a row for each branch. The waiting payments are the last card.
 
 mod block_time;
-pub(super) mod lanes;
+pub(crate) mod lanes;
 
 use super::chain::heaviest_branch;
 use crate::canvas::layout::{self, Size};
@@ -250,7 +250,7 @@ fn draw_card(ctx: &mut RenderContext<'_>, area: Rect, [title, text, content]: [&
     }
 }
 
-pub(super) fn draw_outline(ctx: &mut RenderContext<'_>, area: Rect, style: Style, is_dashed: bool) {
+pub(crate) fn draw_outline(ctx: &mut RenderContext<'_>, area: Rect, style: Style, is_dashed: bool) {
     let set = ctx.glyphs.set;
     let [line, side] = if is_dashed { set.choose(["╌", "╎"], [".", ":"]) } else { set.choose(["─", "│"], ["-", "|"]) };
     let [top, bottom] = set.choose([["╭", "╮"], ["╰", "╯"]], [[".", "."], ["'", "'"]]);
@@ -267,7 +267,7 @@ pub(super) fn draw_outline(ctx: &mut RenderContext<'_>, area: Rect, style: Style
 
 /// The lines in the gaps between cards: for each cell, the sides that they touch.
 #[derive(Default)]
-pub(super) struct Joints(SmallMap<(u16, u16), usize>);
+pub(crate) struct Joints(SmallMap<(u16, u16), usize>);
 
 impl Joints {
     const LEFT: usize = 1;
@@ -278,7 +278,7 @@ impl Joints {
     const SYMBOLS: [&str; 16] = [" ", "─", "─", "─", "│", "╯", "╰", "┴", "│", "╮", "╭", "┬", "│", "┤", "├", "┼"];
 
     /// Adds a line in a column, which comes in from the left in one row and leaves to the right in another.
-    pub(super) fn connect(&mut self, x: u16, from: u16, to: u16) {
+    pub(crate) fn connect(&mut self, x: u16, from: u16, to: u16) {
         *self.0.get_or_default((x, from)) |= Self::LEFT;
         *self.0.get_or_default((x, to)) |= Self::RIGHT;
         for y in from.min(to)..from.max(to) {
@@ -287,7 +287,7 @@ impl Joints {
         }
     }
 
-    pub(super) fn draw(&self, ctx: &mut RenderContext<'_>, area: Rect) {
+    pub(crate) fn draw(&self, ctx: &mut RenderContext<'_>, area: Rect) {
         for (&(x, y), &sides) in &self.0 {
             let ascii = match (sides & (Self::LEFT | Self::RIGHT), sides & (Self::UP | Self::DOWN)) {
                 (_, 0) => "-",

@@ -8,7 +8,7 @@ mod choice;
 pub(crate) mod conversation;
 pub(crate) mod details;
 pub(crate) mod frame;
-mod news;
+pub(crate) mod news;
 mod rows;
 
 use super::relays::contains;
@@ -55,7 +55,7 @@ pub(crate) struct Diagram {
     /// The nodes that were drawn last.
     columns: Vec<String>,
     /// Only on a stage.
-    news: Option<News>,
+    pub news: Option<News>,
 }
 
 /// The rows that are shown, as positions in the sequence, and the numbers of hidden messages: repeated ones, and others.

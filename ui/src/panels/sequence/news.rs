@@ -9,7 +9,7 @@ use rumormill_scenario::values::format;
 use std::time::Duration;
 
 #[derive(Clone, Copy)]
-pub(super) struct News {
+pub(crate) struct News {
     /// Later rows are new.
     pub since: Duration,
     /// The number of the row that is explained beside the diagram.
@@ -44,7 +44,7 @@ impl News {
 }
 
 /// A run of messages is new as long as it grows.
-pub(super) fn is_new(row: &SequenceRow, since: Duration) -> bool {
+pub(crate) fn is_new(row: &SequenceRow, since: Duration) -> bool {
     let last = row.entry.message().and_then(|message| message.frames.last());
     last.map_or(row.at, |line| line.at) > since
 }

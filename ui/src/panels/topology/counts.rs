@@ -19,14 +19,14 @@ const MAX_HOPS: u64 = 64;
 /// Columns between two counts.
 const GAP: usize = 2;
 
-pub(in crate::panels) struct Count {
+pub(crate) struct Count {
     subject: Subject,
     symbol: (&'static str, Style),
     pub text: String,
 }
 
 /// Those that the note names.
-pub(in crate::panels) fn named(ctx: &RenderContext<'_>) -> Vec<Count> {
+pub(crate) fn named(ctx: &RenderContext<'_>) -> Vec<Count> {
     if ctx.spotlight.subjects().next().is_none() {
         return Vec::new();
     }
@@ -110,7 +110,7 @@ fn peers(node: &Node) -> String {
 }
 
 /// The node that the story has selected, if the note says how many peers it has.
-pub(in crate::panels) fn node_with_named_peers<'a>(ctx: &RenderContext<'a>) -> Option<&'a Node> {
+pub(crate) fn node_with_named_peers<'a>(ctx: &RenderContext<'a>) -> Option<&'a Node> {
     let node = ctx.snapshot.node(ctx.ui.stage()?.subject.unwrap_or(0))?;
     ctx.spotlight.names(&Subject::Value(peers(node))).then_some(node)
 }
@@ -128,7 +128,7 @@ pub(super) fn named_latency(ctx: &RenderContext<'_>) -> Option<Duration> {
 }
 
 /// Returns what they leave of the row.
-pub(in crate::panels) fn draw(ctx: &mut RenderContext<'_>, row: Rect, counts: &[Count]) -> Rect {
+pub(crate) fn draw(ctx: &mut RenderContext<'_>, row: Rect, counts: &[Count]) -> Rect {
     let mut rest = row;
     for Count { subject, symbol, text } in counts {
         let columns = width(symbol.0) + 1 + width(text) + GAP;

@@ -111,7 +111,7 @@ impl<'a> Kinds<'a> {
         let highest_rate = snapshot.links.iter().map(|link| link.rate).max().unwrap_or(0);
         Self {
             snapshot,
-            selected: ctx.ui.link_to.map(|to| between(ctx.ui.node, to)),
+            selected: ctx.ui.here().link_to.map(|to| between(ctx.ui.node, to)),
             troubled: troubled_pairs(snapshot),
             busy_rate: BUSY_RATE.max(highest_rate / 100 * BUSY_SHARE),
             slow_latency: slow_latency(snapshot),

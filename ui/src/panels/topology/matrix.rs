@@ -82,7 +82,7 @@ fn cell_at(row: Rect, cell: u16, position: usize) -> Rect {
 
 fn draw_letters(ctx: &mut RenderContext<'_>, row: Rect, cell: u16) {
     for (position, node) in ctx.snapshot.nodes.iter().enumerate() {
-        let is_selected = node.index == ctx.ui.link_to.unwrap_or(ctx.ui.node);
+        let is_selected = node.index == ctx.ui.here().link_to.unwrap_or(ctx.ui.node);
         let style = if is_selected { ctx.theme.title } else { ctx.theme.label };
         ctx.line(cell_at(row, cell, position)).put(letter(position), style);
     }
@@ -108,7 +108,7 @@ fn draw_row(ctx: &mut RenderContext<'_>, row: Rect, cell: u16, node: &Node, stat
             None => continue,
         };
         ctx.line(at).put(symbol, style);
-        if ctx.ui.link_to == Some(other.index) {
+        if ctx.ui.here().link_to == Some(other.index) {
             selected_link = Some(at);
         }
     }
@@ -140,7 +140,7 @@ fn look(ctx: &RenderContext<'_>, state: LinkState, node: Option<&Node>) -> (&'st
 
 /// Explains the symbols that occur. While a link is selected, it describes that one instead.
 fn draw_legend(ctx: &mut RenderContext<'_>, area: Rect, states: &LinkStates) {
-    let selected = ctx.ui.link_to.and_then(|other| Some((other, states.between(ctx.ui.node, other)?)));
+    let selected = ctx.ui.here().link_to.and_then(|other| Some((other, states.between(ctx.ui.node, other)?)));
     let (mut entries, action, hint) = match selected {
         Some((other, state)) => {
             let (symbol, style) = look(ctx, state, None);

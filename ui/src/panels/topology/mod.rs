@@ -1,6 +1,6 @@
 //! The network as a picture: its nodes, their links, and the copies of a block on their way. `picture` decides which one fits.
 
-pub(super) mod counts;
+pub(crate) mod counts;
 mod graph;
 mod groups;
 mod legend;
@@ -14,7 +14,6 @@ mod routes;
 pub(super) use legend::draw_states;
 
 use super::cells::{self, CellContent};
-use super::stage::wave;
 use super::values::{self, Colors};
 use crate::canvas::layout::Size;
 use crate::state::RenderContext;
@@ -60,6 +59,11 @@ impl Topology {
         matches!(Picture::choose(ctx, inside(ctx, area), Setting::BesideTable), Picture::Matrix)
     }
 
+    /// Whether the paths of a block would show the network better than any picture that [`draw`](Self::draw) has.
+    pub(crate) fn needs_paths(ctx: &RenderContext<'_>, area: Rect) -> bool {
+        matches!(Picture::choose(ctx, inside(ctx, area), Setting::Alone), Picture::Paths)
+    }
+
     /// Draws it without the table of nodes.
     pub(crate) fn draw(&self, ctx: &mut RenderContext<'_>, area: Rect) {
         let names = values::names(ctx.snapshot);
@@ -72,8 +76,9 @@ impl Topology {
         match Picture::choose(ctx, inside(ctx, area), setting) {
             Picture::Groups(boxes) => groups::draw(ctx, area, &boxes, colors.as_ref()),
             Picture::Graph(lines) => graph::draw(ctx, area, lines, metric, colors.as_ref()),
-            Picture::Paths => wave::draw(ctx, area),
-            Picture::Cells | Picture::Matrix => cells::draw(ctx, area, CellContent::VARIANTS[choice], colors.as_ref()),
+            Picture::Cells | Picture::Matrix | Picture::Paths => {
+                cells::draw(ctx, area, CellContent::VARIANTS[choice], colors.as_ref())
+            }
         }
     }
 }

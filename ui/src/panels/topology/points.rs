@@ -42,8 +42,11 @@ fn draw_node(ctx: &mut RenderContext<'_>, area: Rect, node: &Node, place: &Place
         _ => symbol,
     };
     let style = color.unwrap_or(if symbol == ctx.glyphs.starting { theme.label } else { style });
-    let name_style =
-        if ctx.ui.marked.contains(&node.index) { theme.accent.underlined() } else { color.unwrap_or(ctx.name_style(&node.name)) };
+    let name_style = if ctx.ui.here().marked.contains(&node.index) {
+        theme.accent.underlined()
+    } else {
+        color.unwrap_or(ctx.name_style(&node.name))
+    };
 
     let has_whole_name = usize::from(text_area(place).intersection(area).width) >= width(&node.name) + 2;
     let spotted = if has_whole_name { ctx.spot(&Subject::Node(node.index), name_style.bold()) } else { name_style.bold() };

@@ -2,7 +2,7 @@
 
 use crate::canvas::layout;
 use crate::canvas::line_writer::width;
-use crate::keys::{Action, InputMode, KeyBinding, Scope};
+use crate::keys::{Action, KeyBinding, Scope};
 use crate::panels::footer::has_use;
 use crate::state::RenderContext;
 use crate::view_id::ViewId;
@@ -28,7 +28,7 @@ enum Line<'a> {
 }
 
 fn entries(ctx: &RenderContext<'_>, view: ViewId, can_filter: bool) -> Vec<Entry> {
-    let mode = if ctx.ui.stage().is_some() { InputMode::Stage } else { InputMode::View(view) };
+    let mode = ctx.ui.screen_mode();
     let has_its_key = |binding: &KeyBinding| {
         binding.keys.first().and_then(|key| ctx.keys.lookup(*key, mode, ctx.snapshot)) == Some(binding.action)
     };

@@ -17,8 +17,8 @@ mod slides;
 
 use crate::input::outcome::Outcome;
 use crate::keys::Action;
-use crate::panels::stage::head::{Approach, Pacing};
 use crate::state::UiState;
+use crate::state::pacing::{Approach, Pacing};
 use crate::state::spread::Spread;
 use moments::Moments;
 use requests::Requests;

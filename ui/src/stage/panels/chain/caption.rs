@@ -5,7 +5,7 @@ use super::grid::Grid;
 use super::window::Window;
 use super::{ancestors, focus, in_common};
 use crate::canvas::layout;
-use crate::panels::stage::phrase::Phrase;
+use crate::stage::panels::phrase::Phrase;
 use crate::state::{Condition, RenderContext};
 use ratatui::layout::Rect;
 use ratatui::style::Style;

@@ -8,7 +8,7 @@ use crate::canvas::line_writer::width;
 use crate::keys::Action;
 use crate::panels::block_details::put_hash;
 use crate::panels::cards::draw_outline;
-use crate::state::hashed_text::{self, HashedText};
+use crate::stage::hashed_text::{self, HashedText};
 use crate::state::{Hit, RenderContext};
 use ratatui::layout::{Margin, Rect};
 use rumormill_scenario::values::format;
@@ -41,9 +41,8 @@ impl Parts {
     }
 }
 
-pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, zeros: Option<u8>) {
+pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, text: &HashedText, zeros: Option<u8>) {
     let theme = ctx.theme;
-    let text = &ctx.ui.hashed;
     let wanted = format::plural(zeros.unwrap_or(0).into(), "zero", "zeros");
     let title = if zeros.is_some() { format!("The search for a hash with {wanted}") } else { "A text and its hash".to_owned() };
     let inside = frame(ctx, area, &title, "");

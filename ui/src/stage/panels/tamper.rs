@@ -7,8 +7,8 @@ use crate::canvas::line_writer::{width, wrap};
 use crate::keys::Action;
 use crate::panels::block_details::put_hash;
 use crate::panels::cards::draw_outline;
-use crate::state::chain_copy::{ChainCopy, Flaw};
-use crate::state::search::Search;
+use crate::stage::chain_copy::{ChainCopy, Flaw};
+use crate::stage::search::Search;
 use crate::state::{Hit, RenderContext};
 use ratatui::layout::{Constraint, Layout, Margin, Rect};
 use rumormill_node::chain::{BlockId, Header};
@@ -63,8 +63,8 @@ fn inside(card: Rect) -> Rect {
     card.inner(Margin::new(2, 1))
 }
 
-pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect) {
-    let Some(copy) = ctx.ui.shown_copy() else {
+pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, copy: Option<&ChainCopy>) {
+    let Some(copy) = copy else {
         let inside = ctx.frame(area, "A copy of the chain", "");
         return ctx.placeholder(inside, "it takes three blocks with proof of work");
     };
@@ -165,7 +165,7 @@ fn draw_body(ctx: &mut RenderContext<'_>, area: Rect, table: &Table, copy: &Chai
 
         let amount = format::coins(payment.transfer.amount);
         let more = block.transactions.len() as u64 - 1;
-        let amount_style = if copy.is_editing && position == copy.selected { style.patch(theme.cursor) } else { style };
+        let amount_style = if copy.input.is_some() && position == copy.selected { style.patch(theme.cursor) } else { style };
         let amount_style = ctx.spot_value(&amount, amount_style);
         let mut writer = ctx.line(layout::row(area, 1));
         writer.left(table.label, "amount", theme.label).put(&amount, amount_style);
@@ -220,7 +220,7 @@ fn signature_warning(ctx: &RenderContext<'_>, copy: &ChainCopy) -> Option<String
 
 /// What to try next.
 fn advice(ctx: &RenderContext<'_>, copy: &ChainCopy) -> Option<String> {
-    if copy.is_mining() || copy.is_editing {
+    if copy.is_mining() || copy.input.is_some() {
         return None;
     }
 

@@ -1,7 +1,7 @@
 //! The text that the user types into the panel `hash`, and the search for a nonce to put behind it.
 
-use super::input_line::InputLine;
 use super::search::Search;
+use crate::state::input_line::InputLine;
 use rumormill_node::chain::BlockId;
 use rumormill_scenario::preset::{Stage, StagePanel, hash_of_text};
 use std::time::Duration;

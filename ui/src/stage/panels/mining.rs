@@ -3,8 +3,8 @@
 use super::digits::{self, DigitSize};
 use crate::canvas::layout;
 use crate::panels::block_details::{leading_zeros, put_hash};
+use crate::stage::search::Search;
 use crate::state::RenderContext;
-use crate::state::search::Search;
 use ratatui::layout::Rect;
 use ratatui::style::Style;
 use rumormill_scenario::values::format;

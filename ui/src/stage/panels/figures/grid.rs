@@ -2,8 +2,8 @@
 
 use super::Content;
 use crate::canvas::layout;
-use crate::panels::stage::bars;
-use crate::panels::stage::digits::DigitSize;
+use crate::stage::panels::bars;
+use crate::stage::panels::digits::DigitSize;
 use ratatui::layout::Rect;
 
 /// The least width of a figure that stands beside others, and the columns between them.

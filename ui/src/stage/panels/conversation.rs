@@ -2,9 +2,9 @@
 
 use super::digits::{self, DigitSize};
 use super::download::Progress;
+use super::link_diagram;
 use crate::canvas::layout;
 use crate::panels::cards::draw_outline;
-use crate::panels::sequence::conversation;
 use crate::state::RenderContext;
 use ratatui::layout::{Margin, Rect};
 use rumormill_scenario::preset::{Stage, Subject};
@@ -70,7 +70,7 @@ pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, stage: &Stage, node:
             ctx.line(link).put(&line, style);
         }
     }
-    conversation::draw_on_stage(ctx, cards.messages, node, peer);
+    link_diagram::draw(ctx, cards.messages, node, peer);
 }
 
 /// The two ends, and then another node: the one that the note names, or else a peer of the second end.

@@ -4,11 +4,11 @@ use crate::canvas::layout;
 use crate::canvas::line_writer::{width, wrap};
 use crate::keys::Action;
 use crate::panels::header;
+use crate::state::pacing::{Approach, Pacing};
 use crate::state::{Hit, RenderContext};
 use ratatui::layout::Rect;
 use rumormill_scenario::preset::{Sequel, Stage};
 use rumormill_scenario::values::format;
-use std::time::Duration;
 
 /// Columns between the parts of the title line.
 const GAP: usize = 3;
@@ -22,25 +22,6 @@ const ROOM_FOR_MARGIN: u16 = 36;
 /// Columns left of a note, for its bar, and right of it, for its button or its time.
 const BAR: u16 = 3;
 const CORNER: u16 = 12;
-
-/// How a run gets to its next step, once the presenter has gone on.
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Approach {
-    Playing,
-    Skipping,
-}
-
-/// How time passes on the screen.
-#[derive(Clone, Copy)]
-pub(crate) struct Pacing {
-    /// The picture stands still at a note until somebody goes on.
-    pub is_waiting: bool,
-    pub approach: Option<Approach>,
-    pub is_autoplaying: bool,
-    pub is_frozen: bool,
-    /// How far the user has rewound.
-    pub age: Option<Duration>,
-}
 
 pub(crate) fn title(ctx: &mut RenderContext<'_>, area: Rect, stage: &Stage, pacing: Pacing) {
     let theme = ctx.theme;

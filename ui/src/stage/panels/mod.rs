@@ -13,8 +13,9 @@ mod digits;
 mod download;
 mod figures;
 mod hash;
-pub(crate) mod head;
-pub(crate) mod leftovers;
+pub(super) mod head;
+pub(super) mod leftovers;
+mod link_diagram;
 mod mempool;
 mod mining;
 mod peers;
@@ -22,10 +23,11 @@ mod phrase;
 mod punch;
 mod streams;
 mod tamper;
-pub(super) mod wave;
+mod wave;
 
-use super::topology::Topology;
+use super::StageState;
 use crate::canvas::layout::{self, Size};
+use crate::panels::topology::Topology;
 use crate::state::RenderContext;
 use ratatui::layout::{Margin, Rect};
 use ratatui::style::Style;
@@ -35,19 +37,20 @@ use rumormill_scenario::state::model::{AccountId, Node};
 /// The rows inside a frame from which the first one stays empty.
 const ROOM_FOR_MARGIN: u16 = 12;
 
-pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, stage: &Stage) {
+pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, stage: &Stage, state: &StageState) {
     ctx.active = false;
     if let Some(comparison) = &stage.comparison {
         return comparison::draw(ctx, area, stage, comparison);
     }
 
     for (panel, area) in arrangement::arrange(stage, area, Size::of(ctx.buf.area)) {
-        draw_panel(ctx, area, stage, &panel);
+        draw_panel(ctx, area, stage, state, &panel);
     }
 }
 
-fn draw_panel(ctx: &mut RenderContext<'_>, area: Rect, stage: &Stage, panel: &StagePanel) {
+fn draw_panel(ctx: &mut RenderContext<'_>, area: Rect, stage: &Stage, state: &StageState, panel: &StagePanel) {
     match panel {
+        StagePanel::Network if Topology::needs_paths(ctx, area) => wave::draw(ctx, area),
         StagePanel::Network => Topology::default().draw(ctx, area),
         StagePanel::Chain => chain::draw(ctx, area, stage),
         StagePanel::Figures { title, show } => figures::draw(ctx, area, stage, title.as_deref(), show),
@@ -59,8 +62,8 @@ fn draw_panel(ctx: &mut RenderContext<'_>, area: Rect, stage: &Stage, panel: &St
         StagePanel::Conversation { node, peer } => conversation::draw(ctx, area, stage, *node, *peer),
         StagePanel::Punch { until } => punch::draw(ctx, area, stage.punch.as_deref(), *until),
         StagePanel::Streams => streams::draw(ctx, area, stage),
-        StagePanel::Tamper => tamper::draw(ctx, area),
-        StagePanel::Hash { zeros } => hash::draw(ctx, area, *zeros),
+        StagePanel::Tamper => tamper::draw(ctx, area, state.shown_copy(ctx.ui)),
+        StagePanel::Hash { zeros } => hash::draw(ctx, area, &state.hashed, *zeros),
         _ => {}
     }
 }

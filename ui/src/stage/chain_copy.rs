@@ -1,8 +1,10 @@
 //! A copy of real blocks that the user can change and mine again. It is hashed and checked with the node's own code.
 
 use super::search::Search;
+use crate::state::input_line::InputLine;
 use rumormill_node::chain::{Block, Seal, transaction_root};
 use rumormill_scenario::preset::CopiedBlock;
+use rumormill_scenario::values::parse_coins;
 use std::time::Duration;
 
 pub(crate) struct ChainCopy {
@@ -10,10 +12,23 @@ pub(crate) struct ChainCopy {
     pub blocks: Vec<Block>,
     /// The position of the selected block.
     pub selected: usize,
-    /// The user is typing its amount.
-    pub is_editing: bool,
+    /// Its amount, while the user types that.
+    pub input: Option<AmountInput>,
     /// The search that is running, or else the last one, with the position of its block.
     pub search: Option<(usize, Search)>,
+}
+
+pub(crate) struct AmountInput {
+    pub line: InputLine,
+    /// What the payment has while the line is no amount.
+    pub previous: u64,
+}
+
+impl AmountInput {
+    /// A point at the end is the beginning of the decimals.
+    pub(super) fn amount(&self) -> Option<u64> {
+        parse_coins(self.line.text().trim().trim_end_matches('.')).ok()
+    }
 }
 
 /// Why nodes would reject a block.
@@ -33,7 +48,7 @@ impl ChainCopy {
     /// The block in the middle is selected, so that one sees what happens on both sides of it.
     pub(crate) fn new(original: &[CopiedBlock]) -> Self {
         let blocks = original.iter().map(CopiedBlock::to_block).collect();
-        Self { original: original.to_vec(), blocks, selected: original.len() / 2, is_editing: false, search: None }
+        Self { original: original.to_vec(), blocks, selected: original.len() / 2, input: None, search: None }
     }
 
     pub(crate) fn is_of(&self, original: &[CopiedBlock]) -> bool {
@@ -58,8 +73,16 @@ impl ChainCopy {
         Some(self.blocks[self.selected].transactions.first()?.transfer.amount)
     }
 
+    /// The payment follows each change of the input.
+    pub(super) fn edit(&mut self, change: &mut dyn FnMut(&mut InputLine)) {
+        let Some(input) = &mut self.input else { return };
+        change(&mut input.line);
+        let amount = input.amount().unwrap_or(input.previous);
+        self.set_amount(amount);
+    }
+
     /// Changes that amount, and the Merkle root with it. Only the payer could make a new signature.
-    pub(crate) fn set_amount(&mut self, amount: u64) {
+    fn set_amount(&mut self, amount: u64) {
         let block = &mut self.blocks[self.selected];
         let Some(payment) = block.transactions.first_mut().filter(|payment| payment.transfer.amount != amount) else { return };
         payment.transfer.amount = amount;

@@ -1,0 +1,110 @@
+//! The stage's parts of a frame, from the title down to the keys.
+
+use super::StageState;
+use super::panels::{self, head, leftovers};
+use crate::canvas::layout;
+use crate::keys::Action::*;
+use crate::keys::InputMode;
+use crate::panels::footer::{self, Offer};
+use crate::state::location::Overlay;
+use crate::state::pacing::Pacing;
+use crate::state::spotlight::Spotlight;
+use crate::state::{RenderContext, UiState};
+use crate::view_id::ViewId;
+use ratatui::layout::Rect;
+use rumormill_scenario::preset;
+
+/// The other keys of the first view work too.
+const USUAL_KEYS: Offer = Offer {
+    actions: Some(&[
+        PreviousStep,
+        NextStep,
+        Autoplay,
+        Show(ViewId::Cluster),
+        Slower,
+        Faster,
+        Pause,
+        SeekBack,
+        SeekForward,
+        Help,
+        Quit,
+    ]),
+    names: &[(Show(ViewId::Cluster), "dashboard")],
+};
+
+/// Beside a copy of blocks.
+const COPY_KEYS: Offer = Offer {
+    actions: Some(&[PreviousStep, NextStep, Up, Down, EditPayment, Remine, Back, Help, Quit]),
+    names: &[(Up, "block"), (Down, "block"), (Back, "start over")],
+};
+
+/// While letters go into a text to hash.
+const HASHING_KEYS: Offer =
+    Offer { actions: Some(&[PreviousStep, NextStep, EmptyInput, CancelInput, Quit]), names: &[(CancelInput, "stop typing")] };
+
+impl StageState {
+    /// `None` while a view is drawn instead.
+    pub(crate) fn shown<'a>(&'a self, ui: &'a UiState, pacing: Pacing) -> Option<ShownStage<'a>> {
+        if self.lacks_room {
+            return None;
+        }
+        Some(ShownStage { stage: ui.stage()?, state: self, pacing })
+    }
+
+    pub(crate) fn draw_keys(&self, ctx: &mut RenderContext<'_>, line: Rect, mode: InputMode) {
+        if let Some(input) = self.amount_input() {
+            return footer::input(ctx, line, "new amount: ", &input.line, mode);
+        }
+
+        let offer = match mode {
+            InputMode::HashedText => HASHING_KEYS,
+            _ if self.shown_copy(ctx.ui).is_some() => COPY_KEYS,
+            _ => USUAL_KEYS,
+        };
+        footer::offered_keys(ctx, line, mode, None, offer);
+    }
+}
+
+/// The stage in one frame.
+#[derive(Clone, Copy)]
+pub(crate) struct ShownStage<'a> {
+    stage: &'a preset::Stage,
+    state: &'a StageState,
+    pacing: Pacing,
+}
+
+impl<'a> ShownStage<'a> {
+    /// A note's values are those of its moment, so the picture has them only while it stands still.
+    pub(crate) fn spotlight(self) -> Spotlight<'a> {
+        if self.pacing.is_waiting { Spotlight::new(&self.stage.mentions) } else { Spotlight::default() }
+    }
+
+    pub(crate) fn draw_title(self, ctx: &mut RenderContext<'_>, line: Rect) {
+        head::title(ctx, line, self.stage, self.pacing);
+    }
+
+    /// Returns what the note leaves of the page.
+    pub(crate) fn draw_note(self, ctx: &mut RenderContext<'_>, page: Rect) -> Rect {
+        head::note(ctx, page, self.stage, self.pacing)
+    }
+
+    pub(crate) fn draw_panels(self, ctx: &mut RenderContext<'_>, page: Rect) {
+        panels::draw(ctx, page, self.stage, self.state);
+    }
+
+    /// Draws what the note names and no panel has shown, or else what to watch next. Returns false if there is neither.
+    pub(crate) fn draw_remark(self, ctx: &mut RenderContext<'_>, line: Rect, draws_notes: bool) -> bool {
+        if !ctx.ui.location.shows(Overlay::Help) && !ctx.spotlight.missing().is_empty() {
+            leftovers::draw(ctx, line);
+            return true;
+        }
+
+        let has_ended = self.stage.end.is_some() && self.pacing.is_waiting;
+        // A browser page offers it as a link.
+        let offers_sequel = has_ended && self.stage.sequel.is_some() && draws_notes;
+        if offers_sequel {
+            head::draw_sequel(ctx, layout::inset(line), self.stage);
+        }
+        offers_sequel
+    }
+}

@@ -1,0 +1,129 @@
+//! What keys do on the stage. Those that it has no use for go on to the playback and to the Cluster view.
+
+use super::StageState;
+use super::chain_copy::{AmountInput, ChainCopy};
+use crate::input::outcome::Outcome;
+use crate::keys::{Action, InputMode};
+use crate::state::UiState;
+use crate::state::input_line::InputLine;
+use crate::state::location::Screen;
+use crate::view_id::ViewId;
+
+/// Performs an action that leads to the stage or away from it. `None` for any other.
+pub(crate) fn enter_or_leave(action: Action, mode: InputMode, ui: &mut UiState) -> Option<Outcome> {
+    use Action::*;
+    match action {
+        Stage => Some(Outcome::LeaveAll),
+        // These change only the view behind the stage, so they open it first.
+        Topology | Ranking | Metric | Sort | Reverse | Columns | Filter | NextPanel | PreviousPanel | Enlarge
+            if mode == InputMode::Stage =>
+        {
+            ui.location.open(Screen::View(ViewId::Cluster));
+            Some(Outcome::Perform(action))
+        }
+        _ => None,
+    }
+}
+
+impl StageState {
+    /// Whether a mode is one of the stage's.
+    pub(crate) const fn has_keys(mode: InputMode) -> bool {
+        matches!(mode, InputMode::Stage | InputMode::Amount | InputMode::HashedText)
+    }
+
+    /// The mode while letters go into a text on the stage. One that nobody sees must not take the keys.
+    pub(crate) fn text_mode(&self, ui: &UiState) -> Option<InputMode> {
+        if self.is_asking() {
+            return Some(InputMode::Amount);
+        }
+        (self.hashed.is_typing && self.shows_text(ui)).then_some(InputMode::HashedText)
+    }
+
+    /// Performs an action on the copy of blocks or on the text to hash. `None` if it is for neither.
+    pub(crate) fn experiment(&mut self, action: Action, mode: InputMode, ui: &UiState) -> Option<Outcome> {
+        match mode {
+            InputMode::Amount if action != Action::Quit => return Some(edit_amount(action, self.copy.as_mut()?)),
+            InputMode::Stage if let Some(copy) = self.shown_copy_mut(ui) => return tamper(action, copy),
+            InputMode::Stage if action == Action::Enter && self.hashed.is_on_stage() => self.hashed.is_typing = true,
+            InputMode::HashedText if action == Action::CancelInput => self.hashed.is_typing = false,
+            InputMode::HashedText if action.erases_backward() => self.hashed.edit(&mut |line| line.edit(action)),
+            _ => return None,
+        }
+        Some(Outcome::Nothing)
+    }
+
+    /// Inserts all of a text, or says why it inserts nothing. `None` if the user types somewhere else.
+    pub(crate) fn insert(&mut self, text: &str, mode: InputMode) -> Option<Outcome> {
+        let mut fits = true;
+        match mode {
+            InputMode::Amount => self.copy.as_mut()?.edit(&mut |line| fits = line.insert(text)),
+            InputMode::HashedText => self.hashed.edit(&mut |line| fits = line.insert(text)),
+            _ => return None,
+        }
+        Some(if fits { Outcome::Nothing } else { Outcome::too_long() })
+    }
+
+    pub(crate) fn set_hashed_text(&mut self, text: &str) -> Outcome {
+        self.hashed.edit(&mut |line| *line = InputLine::default());
+        self.insert(text, InputMode::HashedText).unwrap_or(Outcome::Nothing)
+    }
+
+    /// Whether the rows that a click can hit are the copied blocks.
+    pub(crate) fn has_rows(&self, ui: &UiState) -> bool {
+        self.shown_copy(ui).is_some()
+    }
+
+    pub(crate) fn select(&mut self, row: usize) {
+        if let Some(copy) = &mut self.copy {
+            copy.select(row);
+        }
+    }
+
+    pub(super) fn amount_input(&self) -> Option<&AmountInput> {
+        self.copy.as_ref()?.input.as_ref()
+    }
+
+    /// Whether the last line asks for an amount.
+    pub(crate) fn is_asking(&self) -> bool {
+        self.amount_input().is_some()
+    }
+
+    /// Stops asking. The amount stays as it is.
+    pub(crate) fn close_input(&mut self) {
+        if let Some(copy) = &mut self.copy {
+            copy.input = None;
+        }
+    }
+}
+
+fn tamper(action: Action, copy: &mut ChainCopy) -> Option<Outcome> {
+    match action {
+        Action::Up => copy.select(copy.selected.saturating_sub(1)),
+        Action::Down => copy.select(copy.selected + 1),
+        Action::Back => copy.start_over(),
+        Action::EditPayment | Action::Enter => {
+            let Some(previous) = copy.amount() else { return Some(Outcome::rejected("this block has no payment")) };
+            copy.input = Some(AmountInput { line: InputLine::default(), previous });
+        }
+        Action::Remine if copy.mine() => {}
+        Action::Remine => return Some(Outcome::rejected("this block's hash is already below the target")),
+        _ => return None,
+    }
+    Some(Outcome::Nothing)
+}
+
+fn edit_amount(action: Action, copy: &mut ChainCopy) -> Outcome {
+    let Some(input) = &copy.input else { return Outcome::Nothing };
+    match action {
+        Action::Accept if !input.line.text().is_empty() && input.amount().is_none() => {
+            return Outcome::rejected("write an amount such as 900 or 2.50");
+        }
+        Action::Accept => copy.input = None,
+        Action::CancelInput => {
+            copy.edit(&mut |line| *line = InputLine::default());
+            copy.input = None;
+        }
+        _ => copy.edit(&mut |line| line.edit(action)),
+    }
+    Outcome::Nothing
+}

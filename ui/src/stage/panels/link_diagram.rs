@@ -1,0 +1,55 @@
+//! The messages on a link as a diagram: the latest rows, of which the new ones stand out, and one message explained.
+
+use crate::canvas::layout;
+use crate::panels::sequence::conversation::{ConversationDiagram, PURPOSE_ROWS, ROOM_FOR_SIDE, SIDE};
+use crate::panels::sequence::frame;
+use crate::panels::sequence::news::{News, is_new};
+use crate::state::RenderContext;
+use crate::state::listening::Listening;
+use crate::widgets::list::Scroll;
+use ratatui::layout::Rect;
+use rumormill_scenario::state::model::{Sequence, SequenceRow, Snapshot};
+use std::time::Duration;
+
+pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, node: u32, peer: u32) {
+    let Some(link) = Listening::between(ctx.snapshot, node, peer) else {
+        let inside = ctx.frame(area, "Messages", "");
+        return ctx.placeholder(inside, "they have not met yet");
+    };
+    let (rows, explanation) =
+        if area.width >= ROOM_FOR_SIDE { layout::left(area, area.width - SIDE) } else { layout::bottom(area, PURPOSE_ROWS) };
+
+    // A story may be about the exchange of addresses, and a stage has no key to show it.
+    let mut diagram = ConversationDiagram::with_discovery();
+    let since = start_of_step(ctx.snapshot);
+    let sequence = diagram.update(ctx.snapshot, &link);
+    let note = ctx.snapshot.note().map_or("", |(_, note)| note);
+    let explained = sequence.as_ref().and_then(|sequence| explained_row(sequence, since, note));
+
+    diagram.diagram.news = Some(News { since, explained: explained.map(|row| row.number) });
+    diagram.draw(ctx, rows, &link);
+    diagram.draw_row(ctx, explanation, explained, frame::Part::Fields(&mut Scroll::default()));
+}
+
+/// When the run last left a note. What has happened since is new to the audience.
+fn start_of_step(snapshot: &Snapshot) -> Duration {
+    let mut notes = snapshot.story.iter().rev().filter(|moment| moment.scene.note.is_some());
+    notes.nth(snapshot.waits_for_reader().into()).map_or(Duration::ZERO, |moment| moment.at)
+}
+
+/// The new message whose kind the note names first, or else the latest message.
+fn explained_row<'a>(sequence: &'a Sequence, since: Duration, note: &str) -> Option<&'a SequenceRow> {
+    let mut latest = None;
+    let mut named: Option<(usize, &SequenceRow)> = None;
+    for row in &sequence.rows {
+        let Some(message) = row.entry.message() else { continue };
+        latest = Some(&**row);
+        if is_new(row, since)
+            && let Some(position) = note.find(&message.kind)
+            && named.is_none_or(|(first, _)| position <= first)
+        {
+            named = Some((position, row));
+        }
+    }
+    named.map(|(_, row)| row).or(latest)
+}

@@ -1,0 +1,313 @@
+//! Where the user is: a stack of screens. Opening something pushes one, and going back pops it.
+//!
+//! A screen carries what it was opened with, and its [`Visit`] adds the focus and the marks. So going back finds them as they were
+//! left, and they end with their screen.
+
+use super::listening::Listening;
+use super::relay_key;
+use crate::view_id::{Panel, ViewId};
+use rumormill_scenario::state::model::{Relay, Reorg, SequenceRow, Snapshot};
+use std::collections::BTreeSet;
+use std::mem;
+use std::sync::Arc;
+use std::time::Duration;
+
+/// Screens remembered for going back, above the first one.
+const MAX_WAY_BACK: usize = 16;
+
+#[derive(Clone, Debug, PartialEq)]
+pub(crate) enum Screen {
+    /// Always at the bottom. The Cluster view is behind it: it lends its keys, and stands in at moments that have no stage.
+    Stage,
+    /// A view as its digit opens it.
+    View(ViewId),
+    /// The relayed messages, although the run has a diagram.
+    Relays,
+    /// The diagram, opened at a row.
+    DiagramAt(Box<SequenceRow>),
+    /// The block tree, opened at the block with a short id.
+    ChainAt(String),
+    /// The log of a node, or that of the whole run, opened at a moment.
+    LogAt {
+        node: Option<u32>,
+        at: Duration,
+    },
+    /// The path of a message, which may no longer be in the snapshot.
+    Trace(Box<Relay>),
+    /// The messages on a link.
+    Conversation(Listening),
+    /// The block with a short id.
+    Block(String),
+    Reorg(Arc<Reorg>),
+    /// What the selected node downloads.
+    Downloads,
+}
+
+impl Screen {
+    /// The view whose tab and keys it has.
+    pub(crate) const fn view(&self) -> ViewId {
+        match self {
+            Self::Stage => ViewId::Cluster,
+            Self::View(view) => *view,
+            Self::Relays | Self::DiagramAt(_) | Self::Trace(_) | Self::Conversation(_) => ViewId::Messages,
+            Self::ChainAt(_) | Self::Block(_) | Self::Reorg(_) => ViewId::Chain,
+            Self::LogAt { .. } => ViewId::Logs,
+            Self::Downloads => ViewId::Sync,
+        }
+    }
+
+    /// Whether it shows one item of a list.
+    pub(crate) const fn is_detail(&self) -> bool {
+        matches!(self, Self::Trace(_) | Self::Conversation(_) | Self::Block(_) | Self::Reorg(_) | Self::Downloads)
+    }
+}
+
+/// What can lie on top of the stack. It gets the keys first, while the screen below it stays open.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Overlay {
+    Help,
+    Problems,
+}
+
+/// A screen, and what the user has chosen on it.
+#[derive(Clone, Debug)]
+pub(crate) struct Visit {
+    pub screen: Screen,
+    /// The panel that the keys apply to.
+    pub focus: Panel,
+    /// Only that panel is shown.
+    pub enlarged: bool,
+    /// Only the selected node is shown.
+    pub one_node: bool,
+    /// The other end of the selected link; `None` selects all links of the selected node.
+    pub link_to: Option<u32>,
+    /// Nodes marked for the next command that takes several.
+    pub marked: BTreeSet<u32>,
+}
+
+impl Visit {
+    const fn new(screen: Screen) -> Self {
+        // The other views show all nodes until the user asks for one.
+        let one_node = matches!(screen.view(), ViewId::Node | ViewId::Peers);
+        Self { screen, focus: 0, enlarged: false, one_node, link_to: None, marked: BTreeSet::new() }
+    }
+
+    fn follow(&mut self, snapshot: &Snapshot) {
+        self.marked.retain(|node| snapshot.node(*node).is_some());
+        self.link_to.take_if(|node| snapshot.node(*node).is_none());
+
+        match &mut self.screen {
+            Screen::Trace(relay) => {
+                let key = relay_key(relay);
+                if let Some(newer) = snapshot.relays.iter().find(|newer| relay_key(newer) == key) {
+                    Relay::clone_from(relay, newer);
+                }
+            }
+            Screen::Reorg(reorg) => {
+                if let Some(newer) = snapshot.reorgs.iter().find(|newer| newer.key() == reorg.key()) {
+                    *reorg = Arc::clone(newer);
+                }
+            }
+            _ => {}
+        }
+    }
+}
+
+/// The stack, from the bottom up. It is never empty.
+#[derive(Debug)]
+pub(crate) struct Location {
+    below: Vec<Visit>,
+    here: Visit,
+    overlay: Option<Overlay>,
+}
+
+impl Default for Location {
+    fn default() -> Self {
+        Self { below: Vec::new(), here: Visit::new(Screen::View(ViewId::Cluster)), overlay: None }
+    }
+}
+
+impl Location {
+    pub(super) const fn here(&self) -> &Visit {
+        &self.here
+    }
+
+    pub(super) const fn here_mut(&mut self) -> &mut Visit {
+        &mut self.here
+    }
+
+    pub(crate) fn first(&self) -> &Screen {
+        &self.below.first().unwrap_or(&self.here).screen
+    }
+
+    /// Whether the open screen is a detail, and was opened in its own view.
+    pub(crate) fn is_within_view(&self) -> bool {
+        let screen = &self.here.screen;
+        screen.is_detail() && self.below.last().is_some_and(|previous| previous.screen.view() == screen.view())
+    }
+
+    /// Pushes a screen, but never stacks a view on itself. Returns false if the user is there already.
+    pub(crate) fn open(&mut self, screen: Screen) -> bool {
+        if screen.view() != self.here.screen.view() {
+            self.push(Visit::new(screen));
+            return true;
+        }
+
+        match (&self.here.screen, &screen) {
+            (from, to) if to.is_detail() || matches!(from, Screen::Stage) => {
+                // Within a view, the user's choices carry over.
+                self.push(Visit { screen, focus: 0, ..self.here.clone() });
+            }
+            // The messages on a link only borrow the tab of their view.
+            (Screen::Conversation(_), _) => self.switch(screen),
+            (_, Screen::View(_)) => return false,
+            _ => self.switch(screen),
+        }
+        true
+    }
+
+    fn push(&mut self, visit: Visit) {
+        self.below.push(mem::replace(&mut self.here, visit));
+
+        // A page has one scroll position for each kind of detail, so a detail replaces an earlier one of its kind.
+        if self.here.screen.is_detail() {
+            let kind = mem::discriminant(&self.here.screen);
+            self.below.retain(|earlier| mem::discriminant(&earlier.screen) != kind);
+        }
+        if self.below.len() > 1 + MAX_WAY_BACK {
+            self.below.remove(1);
+        }
+    }
+
+    /// Replaces the open view, together with the detail that was opened in it. A stage is only covered.
+    pub(crate) fn switch(&mut self, screen: Screen) {
+        if matches!(self.here.screen, Screen::Stage) {
+            return self.push(Visit::new(screen));
+        }
+
+        if self.is_within_view() {
+            self.below.pop();
+        }
+        self.here = Visit::new(screen);
+    }
+
+    /// Closes what is on top, unless that is the first screen.
+    pub(crate) fn pop(&mut self) {
+        if self.overlay.take().is_some() {
+            return;
+        }
+        if let Some(previous) = self.below.pop() {
+            self.here = previous;
+        }
+    }
+
+    /// Returns to the first screen. An overlay stays.
+    pub(crate) fn pop_all(&mut self) {
+        if let Some(first) = self.below.drain(..).next() {
+            self.here = first;
+        }
+    }
+
+    /// Puts a screen below all others.
+    pub(crate) fn insert_first(&mut self, screen: Screen) {
+        self.below.insert(0, Visit::new(screen));
+    }
+
+    pub(crate) const fn cover(&mut self, overlay: Overlay) {
+        self.overlay = Some(overlay);
+    }
+
+    pub(crate) fn close(&mut self, overlay: Overlay) {
+        self.overlay.take_if(|open| *open == overlay);
+    }
+
+    pub(crate) fn shows(&self, overlay: Overlay) -> bool {
+        self.overlay == Some(overlay)
+    }
+
+    pub(crate) const fn is_covered(&self) -> bool {
+        self.overlay.is_some()
+    }
+
+    /// Brings the screens' arguments up to date, and lets go of nodes that have left.
+    pub(super) fn follow(&mut self, snapshot: &Snapshot) {
+        for visit in self.visits() {
+            visit.follow(snapshot);
+        }
+    }
+
+    pub(crate) fn clear_marks(&mut self) {
+        for visit in self.visits() {
+            visit.marked.clear();
+        }
+    }
+
+    pub(crate) fn deselect_links(&mut self) {
+        for visit in self.visits() {
+            visit.link_to = None;
+        }
+    }
+
+    /// Closes the messages, links and blocks of a network that is no longer shown. The view stays.
+    pub(super) fn forget_network(&mut self) {
+        if self.here.screen.is_detail() && !matches!(self.here.screen, Screen::Downloads) {
+            self.switch(Screen::View(self.here.screen.view()));
+        }
+        self.below.retain(|visit| !visit.screen.is_detail());
+    }
+
+    fn visits(&mut self) -> impl Iterator<Item = &mut Visit> {
+        self.below.iter_mut().chain([&mut self.here])
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const CLUSTER: Screen = Screen::View(ViewId::Cluster);
+    const CHAIN: Screen = Screen::View(ViewId::Chain);
+    const LOGS: Screen = Screen::View(ViewId::Logs);
+
+    fn block(id: &str) -> Screen {
+        Screen::Block(id.to_owned())
+    }
+
+    fn after(screens: impl IntoIterator<Item = Screen>) -> Location {
+        let mut location = Location::default();
+        for screen in screens {
+            location.open(screen);
+        }
+        location
+    }
+
+    fn stack(mut location: Location) -> Vec<Screen> {
+        location.visits().map(|visit| visit.screen.clone()).collect()
+    }
+
+    #[test]
+    fn neither_a_view_nor_a_detail_is_stacked_on_itself() {
+        assert_eq!(stack(after([CHAIN, CHAIN, block("a"), block("b")])), [CLUSTER, CHAIN, block("b")]);
+    }
+
+    #[test]
+    fn switching_replaces_a_view_with_its_detail() {
+        let mut location = after([CHAIN, block("a")]);
+        location.switch(LOGS);
+        assert_eq!(stack(location), [CLUSTER, LOGS]);
+    }
+
+    #[test]
+    fn long_way_back_still_ends_at_the_first_screen() {
+        let screens = stack(after([CHAIN, LOGS].into_iter().cycle().take(MAX_WAY_BACK + 2)));
+        assert_eq!(screens.len(), MAX_WAY_BACK + 2);
+        assert_eq!(screens[..2], [CLUSTER, LOGS]);
+    }
+
+    #[test]
+    fn details_of_another_network_are_closed() {
+        let mut location = after([CHAIN, block("a"), Screen::Trace(Box::default())]);
+        location.forget_network();
+        assert_eq!(stack(location), [CLUSTER, CHAIN, Screen::View(ViewId::Messages)]);
+    }
+}
