@@ -186,7 +186,12 @@ pub(crate) fn print(format: Option<Format>, report: &Report<'_>, length: Duratio
         Some(Format::Json) => format!("{}\n", json!(VerdictEvent::new(report))),
         // That the nodes have one tip would read like the opposite of the verdict.
         _ if report.facts.verdicts.failures().next().is_some() || report.is_chainless() => format!("{}\n", report.text()),
-        _ => format!("{}\n{}{}\n", report.text(), report.outcome.tips, disagreement_note(report.outcome)),
+        _ => format!(
+            "{}\n{}{}\n",
+            report.text(),
+            report.outcome.tips.describe(&report.plan.names),
+            disagreement_note(report.outcome)
+        ),
     });
 }
 
@@ -241,7 +246,7 @@ impl VerdictEvent {
             report: report.data(),
             event: "verdict",
             agreed: report.outcome.nodes_agree(),
-            text: tips.to_string(),
+            text: tips.describe(&report.plan.names),
             height,
             tip,
         }

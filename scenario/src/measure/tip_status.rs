@@ -52,7 +52,11 @@ impl TipStatus {
         self.agreed().is_some_and(|(_, height, _)| *height >= min_height)
     }
 
-    /// Who is on which block, as a sentence.
+    /// Who is on which block, as a sentence. `names` has the nodes' names by index, like [`Plan::names`](crate::preset::Plan::names).
+    pub fn describe(&self, names: &[String]) -> String {
+        self.named(&NameTable::new(names))
+    }
+
     pub(crate) fn named(&self, names: &NameTable) -> String {
         let list = |nodes: &[u32]| nodes.iter().map(|node| names.of(*node)).collect::<Vec<_>>().join(" ");
         if let Some((tip, height, nodes)) = self.agreed() {

@@ -2,6 +2,7 @@
 
 use super::{RunReport, format_build};
 use crate::measure::{Branch, TreeRow};
+use crate::values::NameTable;
 use std::fmt::Write;
 
 /// A graph for each run, in which every block points to the one before it. Reports have the whole tree with
@@ -15,6 +16,7 @@ pub fn to_dot(runs: &[RunReport]) -> String {
         let origin = build.into_iter().chain(hash).collect::<Vec<_>>().join(", ");
         // Writing to a string cannot fail.
         let _ = writeln!(graphs, "digraph {} {{\n  // {origin}\n  rankdir=RL;\n  node [shape=box];", quote(&title));
+        let names = NameTable::new(run.names.as_deref().unwrap_or_default());
         for row in run.tree.iter().flatten() {
             let TreeRow::Block { height, id, parent, miner, at_ms, place } = row else { continue };
             let style = match place {
@@ -23,7 +25,7 @@ pub fn to_dot(runs: &[RunReport]) -> String {
                 Branch::Lost => ", style=dashed",
             };
             let (block, parent) = (format!("{height} {id}"), format!("{} {parent}", height.saturating_sub(1)));
-            let label = format!("{block}\nn{miner}, {} s", *at_ms as f64 / 1e3);
+            let label = format!("{block}\n{}, {} s", names.of(*miner), *at_ms as f64 / 1e3);
             let _ = writeln!(graphs, "  {} [label={}{style}];", quote(&block), quote(&label));
             let _ = writeln!(graphs, "  {} -> {};", quote(&block), quote(&parent));
         }

@@ -43,7 +43,7 @@ impl Report<'_> {
         let mut lines = outcome.lines.clone();
         if lines.is_empty() || outcome.count(Verdict::Missed) == 0 && outcome.has_failed() {
             let text = "the nodes agree at the end".to_owned();
-            lines.push(ExpectationLine { text, verdict: outcome.verdict(), measured: outcome.tips.to_string() });
+            lines.push(ExpectationLine { text, verdict: outcome.verdict(), measured: outcome.tips.describe(&self.plan.names) });
         }
         if self.has_checked_nothing() {
             for line in lines.iter_mut().filter(|line| line.verdict == Verdict::Met) {

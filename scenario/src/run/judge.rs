@@ -199,13 +199,13 @@ impl Judge {
     }
 
     /// All failures so far that count against the run.
-    pub(super) fn failures(&self, checker: &ExpectationChecker) -> Vec<RunFailure> {
+    pub(super) fn failures(&self, Cluster { checker, faults, .. }: &Cluster<'_>) -> Vec<RunFailure> {
         if let Some(outcome) = self.outcome()
             && outcome.has_failed()
             && checker.failure_count() == 0
         {
             let summary = "the nodes do not agree".to_owned();
-            return vec![RunFailure::new(outcome.elapsed, FailureKind::Disagreement, summary, outcome.tips.to_string())];
+            return vec![RunFailure::new(outcome.elapsed, FailureKind::Disagreement, summary, outcome.tips.named(&faults.names))];
         }
         checker.failures().filter(|failure| failure.is_of_protocol() || !self.is_waived()).collect()
     }

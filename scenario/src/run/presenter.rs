@@ -203,7 +203,7 @@ impl Presenter {
 
     /// Shows the failures that are new. Unless they pause the run, call it only at fixed times, so that recordings of a seed are equal.
     pub(super) fn show_failures(&mut self, cluster: &Cluster<'_>, judge: &Judge) {
-        let mut failures = judge.failures(&cluster.checker);
+        let mut failures = judge.failures(cluster);
         failures.retain(|failure| self.audience.failures.is_new(failure));
 
         let stage = cluster.story.staging.as_ref().map(|staging| &staging.stage);

@@ -243,6 +243,11 @@ impl From<Selection> for String {
 pub(crate) struct NameTable(SmallMap<u32, String>);
 
 impl NameTable {
+    /// Takes the names of the nodes, by index.
+    pub(crate) fn new(names: &[String]) -> Self {
+        (0..).zip(names.iter().cloned()).collect()
+    }
+
     pub(crate) fn of(&self, node: u32) -> String {
         self.0.get(&node).cloned().unwrap_or_else(|| format!("n{node}"))
     }

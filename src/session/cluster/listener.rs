@@ -17,6 +17,7 @@ use std::time::Duration;
 pub(super) struct ClusterListener {
     outputs: Arc<Outputs>,
     records_state: bool,
+    names: Vec<String>,
     has_dashboard: bool,
     show_progress: bool,
     shutdown: Arc<AtomicBool>,
@@ -29,6 +30,7 @@ impl ClusterListener {
         Self {
             outputs,
             records_state: plan.session.records_state(),
+            names: (0..plan.preset.nodes.count).map(|node| plan.preset.node_name(node)).collect(),
             has_dashboard: plan.session.has_dashboard(),
             show_progress: plan.is_simulation() && is_terminal_idle,
             shutdown: Arc::clone(&shutdown.flag),
@@ -78,7 +80,7 @@ impl RunListener for ClusterListener {
         }
         let missed = outcome.lines.iter().filter(|line| line.verdict == Verdict::Missed);
         let missed: Vec<_> = missed.map(|line| format!("missed: {} ({})", line.text, line.measured)).collect();
-        let reason = if missed.is_empty() { outcome.tips.to_string() } else { missed.join("; ") };
+        let reason = if missed.is_empty() { outcome.tips.describe(&self.names) } else { missed.join("; ") };
         write_stderr(format_args!(
             "the run failed: {reason}\n--keep leaves the nodes running. Press Ctrl-C, or send SIGTERM to process {}, to stop them and print \
              the report",

@@ -2,7 +2,7 @@
 
 use crate::catalogue::{self, Measure};
 use crate::values::units::{Unit, duration};
-use crate::values::{Selection, exact, format_duration};
+use crate::values::{NameTable, Selection, exact, format_duration};
 use rumormill_node::proto::{Event, ProtocolValue};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -200,7 +200,21 @@ fn set_bound_units(schema: &mut schemars::Schema) {
 /// `all nodes have the same tip by 2m`.
 impl fmt::Display for Expectation {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let nodes = if self.nodes == Selection::All { "all nodes".to_owned() } else { self.nodes.to_string() };
+        self.write(f, &NameTable::default())
+    }
+}
+
+impl Expectation {
+    /// The expectation as a sentence that calls the nodes by their names.
+    pub(crate) fn named(&self, names: &NameTable) -> String {
+        let mut text = String::new();
+        // Writing to a string cannot fail.
+        let _ = self.write(&mut text, names);
+        text
+    }
+
+    fn write(&self, f: &mut dyn fmt::Write, names: &NameTable) -> fmt::Result {
+        let nodes = if self.nodes == Selection::All { "all nodes".to_owned() } else { self.nodes.named(names) };
         let bounds = self.format_bounds();
         match &self.what {
             What::SameTip => write!(f, "{nodes} have the same tip"),
@@ -239,9 +253,7 @@ impl fmt::Display for Expectation {
             (None, None) => f.write_str(" at the end"),
         }
     }
-}
 
-impl Expectation {
     /// When it is evaluated for the first time; `None`: at the end of the run.
     pub fn time(&self) -> Option<Duration> {
         self.by.or(self.from)

@@ -256,7 +256,8 @@ impl Adjustments {
 
         let unchanged = check(&draft.original, draft.sources.file_name, &Report::default())?;
         let skipped = unchanged.expectations.iter().zip(tables).filter(|(_, table)| is_skipped(table));
-        Some(skipped.map(|(expectation, _)| expectation.to_string()).collect())
+        let names = (0..unchanged.nodes.count).map(|node| (node, unchanged.node_name(node))).collect();
+        Some(skipped.map(|(expectation, _)| expectation.named(&names)).collect())
     }
 }
 
