@@ -13,7 +13,7 @@ macro_rules! entries {
             /// The blocks that were found.
             Mined: Count { noun: "block", label: "blocks found" } = |run| Some(run.facts.blocks.created);
 
-            /// The blocks that were added to the longest main chain.
+            /// The blocks that were added to the main chain.
             Blocks: Count { noun: "block", label: "blocks on the main chain" } = |run| Some(run.facts.chain_growth());
 
             /// The time of the run, divided by the block time.
@@ -23,10 +23,9 @@ macro_rules! entries {
             };
 
             /// The blocks that aren't on the main chain.
-            Stale: Count { noun: "block", label: "stale blocks" } =
-                |run| Some(run.facts.blocks.created.saturating_sub(run.facts.chain_growth()));
+            Stale: Count { noun: "block", label: "stale blocks" } = |run| Some(run.facts.miners.stale_blocks());
 
-            /// The share of the mined blocks that aren't on the longest chain.
+            /// Their share of the mined blocks.
             StaleRate: Share { label: "share of stale blocks" } = |run| run.facts.miners.stale_rate();
 
             /// The greatest height of an honest node that runs.
@@ -36,19 +35,19 @@ macro_rules! entries {
             LowestHeight: Count { label: "lowest height of a node" } = |run| run.facts.lowest_height();
 
             /// The branches that honest nodes follow.
-            Chains: Count = |run| Some(run.facts.branch_count() as u64);
+            Chains: Count = |run| Some(run.facts.network.branch_count(&run.facts.block_history) as u64);
 
             /// The reorgs of all nodes.
             Reorgs: Count { noun: "reorg" } = |run| Some(run.facts.event_counts().get("reorg").copied().unwrap_or(0));
 
-            /// The most blocks that one of the measured nodes has dropped at once.
-            ReorgDepth: Count { noun: "block", label: "blocks in the deepest reorg" } = |run| Some(run.reorg_depth);
+            /// The most blocks that an honest node has dropped at once.
+            ReorgDepth: Count { noun: "block", label: "blocks in the deepest reorg" } = |run| Some(run.facts.reorg_depth);
 
             /// The share of the main chain that the measured nodes have mined.
             MainChainShare: Share = |run| run.facts.miners.share(|node| run.includes(node));
 
             /// That of the last block in the first stream.
-            Difficulty: Count { label: "expected tries per block" } = |run| run.facts.difficulty;
+            Difficulty: Count { label: "expected tries per block" } = |run| run.facts.chains.difficulty;
 
             // Propagation
 
@@ -115,40 +114,36 @@ macro_rules! entries {
             // Adversaries
 
             /// Those that run.
-            Adversaries: Count { noun: "node" } = |run| Some(run.facts.running_adversaries().count() as u64);
+            Adversaries: Count { noun: "node" } = |run| Some(run.facts.network.running_adversaries().count() as u64);
 
             /// The first of them.
-            Attacker: Node = |run| run.facts.running_adversaries().next();
+            Attacker: Node = |run| run.facts.network.running_adversaries().next();
 
             /// Their share of the hash power of the running nodes.
-            AdversaryPower: Share { label: "share of the hash power" } = |run| run.facts.adversary_power();
+            AdversaryPower: Share { label: "share of the hash power" } = |run| run.facts.network.adversary_power();
 
-            /// Their share of the longest chain that an honest node has. An audience sees it rise when they publish a branch.
-            AdversaryShare: Share { label: "share of the main chain" } = |run| {
-                let facts = run.facts;
-                facts.adversary_share()?;
-                let (_, height, tip) = facts.public_tip()?;
-                facts.miners.share_up_to((height, tip), |node| !facts.is_honest(node))
-            };
+            /// Their share of the main chain. An audience sees it rise when they publish a branch.
+            AdversaryShare: Share { label: "share of the main chain" } =
+                |run| run.facts.adversary_share_of(run.facts.chains.main());
 
-            /// Their share of the longest chain, even while that is secret. A run may end before they have published it.
+            /// Their share of the longest mined chain, even while that is secret. A run may end before they have published it.
             AdversaryShareWithSecret: Share = |run| run.facts.adversary_share();
 
             /// Their share of the peers of honest nodes.
             AdversaryLinks: Share { label: "honest nodes' peers" } = |run| {
-                let peers: Vec<bool> = run.facts.adversary_peers().flatten().collect();
+                let peers: Vec<bool> = run.facts.network.adversary_peers().flatten().collect();
                 let theirs = peers.iter().filter(|is_adversary| **is_adversary).count();
                 ratio(theirs as u64, peers.len() as u64)
             };
 
             /// The honest nodes whose peers are all adversaries.
             Eclipsed: Count = |run| {
-                let eclipsed = run.facts.adversary_peers().filter(|peers| !peers.is_empty() && !peers.contains(&false));
+                let eclipsed = run.facts.network.adversary_peers().filter(|peers| !peers.is_empty() && !peers.contains(&false));
                 Some(eclipsed.count() as u64)
             };
 
             /// How long after the start an honest node first banned one of them.
-            FirstBan: Time = |run| run.facts.first_ban;
+            FirstBan: Time = |run| run.facts.network.first_ban;
 
             /// The double spends that have ended.
             Attempts: Count = |run| Some(run.facts.double_spends.attempts);
@@ -182,13 +177,13 @@ macro_rules! entries {
             Nodes: Count { noun: "node" } = |run| Some(run.facts.running_tips().count() as u64);
 
             /// Those that have run, and no longer do.
-            Down: Count { noun: "node" } = |run| Some(run.facts.down_count() as u64);
+            Down: Count { noun: "node" } = |run| Some(run.facts.network.down_count() as u64);
 
             /// The honest ones that have no peer.
-            Alone: Count { noun: "node" } = |run| Some(run.facts.adversary_peers().filter(Vec::is_empty).count() as u64);
+            Alone: Count { noun: "node" } = |run| Some(run.facts.network.adversary_peers().filter(Vec::is_empty).count() as u64);
 
             /// The parts into which faults have split the network.
-            Sides: Count = |run| Some(run.facts.side_count() as u64);
+            Sides: Count = |run| Some(run.facts.network.side_count() as u64);
 
             /// The faults of the preset and of the user so far, and the user's commands to single nodes.
             Faults: Count = |run| Some(run.story?.faults as u64);
@@ -227,10 +222,11 @@ macro_rules! entries {
 
             SelectedPeers: Count { noun: "peer" } = |run| Some(run.selected_node()?.peer_count());
 
-            SelectedHonestPeers: Count { noun: "peer" } = |run| Some(run.facts.honest_peers(run.selected_node()?));
+            SelectedHonestPeers: Count { noun: "peer" } = |run| Some(run.facts.network.honest_peers(run.selected_node()?));
 
             /// The honest peers that it has dialed.
-            SelectedHonestOutbound: Count { noun: "peer" } = |run| Some(run.facts.honest_outbound(run.selected_node()?));
+            SelectedHonestOutbound: Count { noun: "peer" } =
+                |run| Some(run.facts.network.honest_outbound(run.selected_node()?));
         }
     };
 }

@@ -1,6 +1,6 @@
 //! Checks that the final blocks of all honest nodes are on one chain.
 
-use super::miners::Miners;
+use super::BlockHistory;
 use crate::limits::FINAL_HEIGHTS;
 use rumormill_node::chain::BlockId;
 use std::collections::BTreeMap;
@@ -25,13 +25,13 @@ pub(super) struct FinalBlocks {
 
 impl FinalBlocks {
     /// Adds a block and its ancestors, which are final with it. Returns the earlier and the later block of a conflict, if there is one.
-    pub(super) fn add(&mut self, mut block: FinalBlock, miners: &Miners) -> Option<[FinalBlock; 2]> {
+    pub(super) fn add(&mut self, mut block: FinalBlock, history: &BlockHistory) -> Option<[FinalBlock; 2]> {
         while !self.by_height.contains_key(&block.height) {
             self.by_height.insert(block.height, block);
             if self.by_height.len() > FINAL_HEIGHTS {
                 self.by_height.pop_first();
             }
-            block = FinalBlock { id: miners.parent(block.height, block.id)?, height: block.height.checked_sub(1)?, ..block };
+            block = FinalBlock { id: history.parent(block.height, block.id)?, height: block.height.checked_sub(1)?, ..block };
         }
 
         let first = *self.by_height.get(&block.height)?;
@@ -57,18 +57,20 @@ impl FinalBlocks {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::measure::Block;
 
     /// Blocks 1 to 3 are a chain, and 12 to 14 a branch on block 1. The last digit is the height.
     fn finalize(blocks: &[(u32, u8)]) -> (Option<[u8; 2]>, Option<u64>) {
         let id = |number: u8| BlockId([number; 32]);
-        let mut miners = Miners::default();
+        let mut history = BlockHistory::default();
         for (number, parent) in [(1, 0), (2, 1), (3, 2), (12, 1), (13, 12), (14, 13)] {
-            miners.on_mined(id(number), id(parent), u64::from(number % 10), 0, 0);
+            let block = Block { parent: id(parent), miner: 0, at: Duration::ZERO, arrivals: Vec::new() };
+            history.insert((u64::from(number % 10), id(number)), block, 0);
         }
 
         let mut all = FinalBlocks::default();
         let conflict = blocks.iter().find_map(|&(node, number)| {
-            all.add(FinalBlock { id: id(number), height: u64::from(number % 10), node, at: Duration::ZERO }, &miners)
+            all.add(FinalBlock { id: id(number), height: u64::from(number % 10), node, at: Duration::ZERO }, &history)
         });
         (conflict.map(|pair| pair.map(|block| block.id.0[0])), all.compared_height())
     }

@@ -1,6 +1,7 @@
 //! Compiles the formulas of the catalogue, and defines what they can read.
 
-use super::run_facts::{NodeFacts, RunFacts, Traffic};
+use super::node_facts::NodeFacts;
+use super::{RunFacts, Traffic};
 use crate::catalogue::{Measure, Value, entries};
 use crate::preset::Plan;
 use std::time::Duration;
@@ -13,8 +14,6 @@ pub(crate) struct Scope<'a> {
     pub(super) members: Option<&'a [bool]>,
     /// That of the members, or else of all nodes.
     pub(super) traffic: Traffic,
-    /// That of the members, or else of the honest nodes.
-    pub(super) reorg_depth: u64,
     /// The node that a story has selected, or the one at which an expectation looks.
     pub selected: u32,
     pub(super) story: Option<StoryFacts<'a>>,
@@ -54,7 +53,7 @@ impl PlanSettings {
 impl<'a> Scope<'a> {
     /// The whole run.
     pub(crate) const fn new(facts: &'a RunFacts) -> Self {
-        Self { facts, members: None, traffic: facts.traffic, reorg_depth: facts.reorg_depth, selected: 0, story: None }
+        Self { facts, members: None, traffic: facts.traffic, selected: 0, story: None }
     }
 
     pub(crate) const fn with_story(self, story: StoryFacts<'a>) -> Self {
@@ -78,16 +77,16 @@ impl<'a> Scope<'a> {
     fn includes(&self, node: u32) -> bool {
         match self.members {
             Some(members) => members.get(node as usize) == Some(&true),
-            None => self.facts.is_honest(node),
+            None => self.facts.network.is_honest(node),
         }
     }
 
     fn selected_node(&self) -> Option<&'a NodeFacts> {
-        self.facts.nodes.get(self.selected as usize).filter(|node| node.is_running)
+        self.facts.network.running_node(self.selected)
     }
 }
 
-fn ratio(sum: u64, count: u64) -> Option<f64> {
+pub(super) fn ratio(sum: u64, count: u64) -> Option<f64> {
     (count > 0).then(|| sum as f64 / count as f64)
 }
 

@@ -2,21 +2,26 @@
 //!
 //! [`RunFacts`] are updated with each event at its exact time: the propagation of blocks and transactions, traffic, the block tree,
 //! and series for charts. Durations go into log-linear histograms of bounded size, as in HdrHistogram. `formulas` computes the
-//! measures of the catalogue from them. The [`ExpectationChecker`] compares those with what the preset expects.
+//! measures of the catalogue from them, and `chain` says what the main chain is. The [`ExpectationChecker`] has a probe and a time
+//! window for each expectation of the preset.
 //! Several runs are compared by Student's confidence interval and Welch's t-test.
+//!
+//! A *measure* is a number that describes a run, and a *reading* is a node's report of its counters. The *warm-up* is the time before
+//! `measure_from`.
 
-mod block_history;
+mod chain;
 mod checker;
 mod departure;
 mod final_blocks;
 mod formulas;
 mod histogram;
-mod measurement;
-mod miners;
+mod network;
+mod node_facts;
 mod outcome;
 mod own_payments;
 mod payments;
 mod planned_transfers;
+mod probe;
 mod propagation;
 mod protocol_values;
 mod protocol_verdicts;
@@ -26,27 +31,30 @@ mod series;
 mod statistics;
 mod tallies;
 mod tip_status;
+mod traffic;
+mod transfers;
 mod traversal;
 
-pub use block_history::{Arrival, Block, BlockHistory, Branch, TreeRow};
+pub use chain::{Arrival, Block, BlockHistory, Branch, TreeRow};
 pub use checker::ExpectationChecker;
 pub use departure::Departure;
 pub(crate) use formulas::{PlanSettings, Scope, StoryFacts};
 pub use histogram::Histogram;
-pub(crate) use measurement::has_caught_up;
 pub use outcome::Outcome;
 pub use payments::{DoubleSpends, FeeBand, FeeWaits};
 pub use planned_transfers::PlannedTransfers;
+pub(crate) use probe::has_caught_up;
 pub use propagation::Propagation;
 pub use protocol_values::{ProtocolValues, ValueTotals};
 pub use protocol_verdicts::ProtocolVerdicts;
 #[cfg(feature = "tcp")]
 pub(crate) use resources::total_resident_memory;
 pub use resources::{LoadMeter, SpeedMeter, resident_memory};
-pub use run_facts::{PastFault, RunFacts, Traffic};
+pub use run_facts::{PastFault, RunFacts};
 pub use series::{Charts, Diagram, Spread};
 pub(crate) use statistics::student_t;
 pub use statistics::{Sample, chance_in_pairs, may_be_chance, may_be_chance_in_pairs};
 pub use tallies::{RoundTrips, Tallies};
 pub use tip_status::TipStatus;
+pub use traffic::Traffic;
 pub use traversal::Traversal;

@@ -71,7 +71,7 @@ impl FeeWaits {
     }
 
     /// Forgets the payments so far.
-    pub(super) fn restart(&mut self) {
+    pub(super) fn end_warm_up(&mut self) {
         self.waiting.clear();
         self.bands.iter_mut().for_each(|band| *band = FeeBand { fees: band.fees, ..FeeBand::default() });
     }

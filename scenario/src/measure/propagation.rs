@@ -72,7 +72,7 @@ impl Propagation {
     }
 
     /// Forgets what was measured. Items created before do not count.
-    pub(super) fn restart(&mut self) {
+    pub(super) fn end_warm_up(&mut self) {
         let heights = std::mem::take(&mut self.heights);
         *self = Self { heights, ..Self::new(std::mem::take(&mut self.regions)) };
     }

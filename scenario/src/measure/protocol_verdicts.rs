@@ -1,8 +1,8 @@
 //! What custom protocols add to the verdict of a run: whether the nodes agree on each key and on their final blocks, and whether a
 //! protocol has failed.
 
+use super::BlockHistory;
 use super::final_blocks::{FinalBlock, FinalBlocks};
-use super::miners::Miners;
 use crate::limits::{AGREED_BYTES, AGREED_KEYS, SHORT_VALUE};
 use crate::state::model::{ExpectationLine, FailureKind, FailureMark, RunFailure, Verdict};
 use crate::state::{replace_ids, with_short_ids};
@@ -97,11 +97,11 @@ impl ProtocolVerdicts {
     }
 
     /// An honest node has made a block final.
-    pub(super) fn on_final(&mut self, block: FinalBlock, miners: &Miners) {
+    pub(super) fn on_final(&mut self, block: FinalBlock, history: &BlockHistory) {
         if self.conflict.is_some() {
             return;
         }
-        let Some(blocks) = self.final_blocks.add(block, miners) else { return };
+        let Some(blocks) = self.final_blocks.add(block, history) else { return };
         let [first, second] = blocks.map(|block| Claim::new(&block.id.to_string(), block.node, block.at));
         let key = format!("the final block {}", blocks[0].height);
         self.conflict = Some(self.violation_of(&key, [&first, &second], &HashMap::new()));

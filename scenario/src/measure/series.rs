@@ -121,7 +121,7 @@ impl Series {
     }
 
     /// Forgets how blocks and transactions spread.
-    pub(super) fn restart(&mut self) {
+    pub(super) fn end_warm_up(&mut self) {
         self.blocks.clear();
         self.transactions.clear();
     }

@@ -6,7 +6,7 @@ use rumormill_node::proto::{ConnectionId, Event, NodeEvent};
 use rumormill_node::small_map::SmallMap;
 use rumormill_node::util::lock;
 use std::collections::BTreeMap;
-use std::sync::Mutex;
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 /// Round-trip times that one node measured to another.
@@ -60,7 +60,7 @@ impl Tally {
 pub struct Tallies(Vec<Mutex<Tally>>);
 
 impl Tallies {
-    pub(super) fn new(nodes: u32) -> Self {
+    fn new(nodes: u32) -> Self {
         Self((0..nodes).map(|_| Mutex::default()).collect())
     }
 
@@ -111,12 +111,12 @@ impl Tallies {
     }
 
     /// Forgets the numbers of events, but not the round-trip times.
-    pub(super) fn restart(&self) {
+    fn end_warm_up(&self) {
         self.0.iter().for_each(|tally| lock(tally).counts = Default::default());
     }
 
     /// Adds the number of events of each kind.
-    pub(super) fn add_counts(&self, all: &mut BTreeMap<&'static str, u64>) {
+    fn add_counts(&self, all: &mut BTreeMap<&'static str, u64>) {
         for tally in &self.0 {
             let counts = lock(tally).counts;
             let counts = KINDS.into_iter().zip(counts).filter(|(_, count)| *count > 0);
@@ -135,5 +135,38 @@ impl Tallies {
             }
         }
         all
+    }
+}
+
+/// The number of events of each kind, wherever they were counted.
+#[derive(Default)]
+pub(super) struct EventCounts {
+    pub(super) tallies: Arc<Tallies>,
+    others: BTreeMap<&'static str, u64>,
+}
+
+impl EventCounts {
+    pub(super) fn new(nodes: u32) -> Self {
+        Self { tallies: Arc::new(Tallies::new(nodes)), others: BTreeMap::new() }
+    }
+
+    /// Counts an event. Returns whether nothing else is done with events of its kind.
+    pub(super) fn count(&mut self, event: &NodeEvent) -> bool {
+        let is_tallied = self.tallies.count(event);
+        if !is_tallied && !event.event.is_reading() {
+            *self.others.entry(event.event.name()).or_default() += 1;
+        }
+        is_tallied
+    }
+
+    pub(super) fn by_kind(&self) -> BTreeMap<&'static str, u64> {
+        let mut all = self.others.clone();
+        self.tallies.add_counts(&mut all);
+        all
+    }
+
+    pub(super) fn end_warm_up(&mut self) {
+        self.others.clear();
+        self.tallies.end_warm_up();
     }
 }

@@ -47,7 +47,7 @@ impl Traversal {
     }
 
     /// Forgets what `measure_from` leaves out.
-    pub(super) fn restart(&mut self) {
+    pub(super) fn end_warm_up(&mut self) {
         (self.attempts, self.successes) = (0, 0);
     }
 

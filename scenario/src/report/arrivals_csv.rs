@@ -9,7 +9,7 @@ pub const ARRIVAL_COLUMNS: &str = "seed,height,block,place,miner,mined_us,node,f
 
 impl Report<'_> {
     /// Writes a line for each node that got a block, and one for its miner. It needs [`Plan::keeps_arrivals`](crate::preset::Plan), and leaves
-    /// out the blocks from before the measures began.
+    /// out the blocks of the warm-up.
     ///
     /// # Errors
     /// Those of `out`.

@@ -54,7 +54,7 @@ impl RunReport {
             judged: outcome.has_verdict,
             verdict: outcome.verdict(),
             counts: VerdictCounts { met, missed, pending },
-            standing: outcome.tips.to_string(),
+            standing: outcome.tips.describe(&plan.names),
             expectations: outcome.lines.iter().cloned().map(expectation).collect(),
             figures: figures(facts),
             miners: miners(facts),
@@ -142,7 +142,7 @@ fn figures(facts: &RunFacts) -> Figures {
         }),
         values: facts.values.totals().map(|(name, totals, _)| (name.to_owned(), totals)).collect(),
         events: events.map(|(kind, count)| (kind.to_owned(), count)).collect(),
-        bans: facts.has_adversaries().then(|| BanTimes { first_us: whole(Figure::FirstBan) }),
+        bans: facts.network.has_adversaries().then(|| BanTimes { first_us: whole(Figure::FirstBan) }),
     }
 }
 

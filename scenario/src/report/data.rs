@@ -119,7 +119,7 @@ pub struct Figures {
     pub blocks: PropagationTimes,
     pub transactions: PropagationTimes,
     pub published: PropagationTimes,
-    /// Blocks added to the longest main chain.
+    /// Blocks added to the main chain.
     pub chain_growth: Option<u64>,
     /// Blocks that are not on it.
     pub stale: Option<u64>,
@@ -128,7 +128,7 @@ pub struct Figures {
     pub reorg_depth: Option<u64>,
     /// The height of the honest node with the fewest blocks.
     pub lowest_height: Option<u64>,
-    /// The share of the main chain that adversaries mined.
+    /// The adversaries' share of the longest mined chain, even if it is secret.
     pub adversary_share: Option<f64>,
     pub transfers_planned: Option<u64>,
     pub transfers_submitted: Option<u64>,

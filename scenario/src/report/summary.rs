@@ -118,7 +118,7 @@ impl Report<'_> {
     fn spread(&self, noun: &str, items: &Propagation) -> Option<String> {
         let [half, _, all] = &items.times;
         let to_all = travel_time(all.median()?);
-        let nodes = match (self.facts.has_adversaries(), self.facts.faults.is_empty()) {
+        let nodes = match (self.facts.network.has_adversaries(), self.facts.faults.is_empty()) {
             (true, _) => "honest nodes",
             (false, true) => "nodes",
             (false, false) => "running nodes",
@@ -140,7 +140,7 @@ impl Report<'_> {
         let text = if self.plan.count > LISTED_NODES && tips.groups.len() > 1 {
             format!("the nodes disagree: {}", tips.summary())
         } else {
-            tips.to_string()
+            tips.describe(&self.plan.names)
         };
         format!("{label}: {text}.")
     }

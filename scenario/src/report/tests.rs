@@ -35,6 +35,68 @@ fn with_report<T>(outcome: &Outcome, use_report: impl FnOnce(&Report<'_>) -> T) 
     use_report(&Report { preset: &preset, plan: &plan, outcome, facts: checker.facts() })
 }
 
+const CUT_OFF: &str = r#"
+title = "A strong miner is cut off"
+about = "Its branch never reaches the others."
+engine = "simulation"
+duration = "130s"
+topology = { kind = "mesh" }
+
+[nodes]
+mining = { nodes = "all", block_time = "4s" }
+group = [{ name = "strong", count = 1, names = ["alice"], hash_power = "90%" }, { name = "weak", count = 3 }]
+
+[[timeline]]
+at = "1s"
+fault = { partition = [["n0"]] }
+"#;
+
+fn with_simulated<T>(text: &str, use_report: impl FnOnce(&Report<'_>) -> T) -> T {
+    let preset = Preset::parse("small", text).unwrap();
+    let run = simulate(text, 1, Speed::FULL, Vec::new());
+    use_report(&Report { preset: &preset, plan: &Plan::new(&preset), outcome: &run.outcome, facts: run.checker.facts() })
+}
+
+#[test]
+fn miners_figures_and_tree_have_the_same_main_chain() {
+    use crate::measure::{Branch, TreeRow};
+
+    let kill = "[[timeline]]\nat = '120s'\nfault = { kill = 'n0' }";
+    let report = with_simulated(&format!("{CUT_OFF}{kill}"), |report| report.data());
+    let main =
+        report.tree.iter().flatten().filter(|row| matches!(row, TreeRow::Block { place: Branch::Main, .. })).count() as u64;
+
+    assert!(report.miners[0].blocks > main, "alice has the longer branch");
+    assert_eq!(report.miners.iter().map(|miner| miner.on_main_chain).sum::<u64>(), main);
+    assert_eq!(report.figures.chain_growth, Some(main));
+    assert_eq!(report.figures.stale, report.figures.blocks.count.map(|mined| mined - main));
+}
+
+#[test]
+fn every_sentence_calls_a_node_by_its_name() {
+    for expectation in ["", "[[expect]]\nwhat = 'height'\nnodes = 'n0'\nat_most = 1"] {
+        let texts = with_simulated(&format!("{CUT_OFF}{expectation}"), |report| {
+            let data = report.data();
+            let summary = report.summary(report.outcome.elapsed);
+            [summary, report.line(), report.junit(), data.standing.clone(), data.failure.clone().unwrap(), to_dot(&[data])]
+        });
+        for text in texts {
+            assert!(text.contains("alice"), "{text}");
+            assert!(!text.contains("n0"), "{text}");
+        }
+    }
+}
+
+#[test]
+fn refused_payment_of_the_timeline_is_no_missing_traffic() {
+    let fill_disk = "[[timeline]]\nat = '2s'\nfault = { disk_full = 'n0' }";
+    let pay = "[[timeline]]\nat = '60s'\nfault = { pay = 1.5, from = 'n0', to = 'n2' }";
+    let report = with_simulated(&format!("{CUT_OFF}{fill_disk}\n{pay}"), |report| report.data());
+
+    assert_eq!(report.figures.events["transaction-rejected"], 1);
+    assert_eq!(report.load_limits, [""; 0]);
+}
+
 #[test]
 fn reports_contain_every_expectation() {
     let lines = vec![line("one <tip>", Verdict::Met), line("no 'bans'\u{0}", Verdict::Missed), line("later", Verdict::Pending)];

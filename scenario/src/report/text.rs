@@ -120,7 +120,8 @@ impl Report<'_> {
         for ((from, to), measured) in links.iter().take(MAX_TEXT_LINKS) {
             let measured = format::measured(measured.mean());
             let configured = format::measured(configured_round_trip(self.plan, *from, *to).latency);
-            let _ = writeln!(text, "n{from} - n{to}: round trip {measured} measured, {configured} configured");
+            let [from, to] = [from, to].map(|node| self.facts.network.names.of(*node));
+            let _ = writeln!(text, "{from} - {to}: round trip {measured} measured, {configured} configured");
         }
         if let more @ 1.. = links.len().saturating_sub(MAX_TEXT_LINKS) {
             let _ = writeln!(text, "and {more} more links that differ, which a report lists");
@@ -156,7 +157,7 @@ impl Report<'_> {
         };
         let verdict = self.outcome.verdict().into_str();
         let standing = match self.facts.failures.first() {
-            _ if !self.is_chainless() => format!("; {}", self.outcome.tips),
+            _ if !self.is_chainless() => format!("; {}", self.outcome.tips.describe(&self.plan.names)),
             Some(failure) => format!("; {}", failure.text),
             None => String::new(),
         };

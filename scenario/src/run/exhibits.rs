@@ -109,7 +109,8 @@ fn copy_blocks(backend: &dyn Backend, facts: &RunFacts) -> Option<Vec<CopiedBloc
     let (node, height, tip) = facts.public_tip()?;
     let store = backend.stores().get(node as usize)?;
 
-    let chain = successors(Some((height, tip)), |&(height, id)| Some((height.checked_sub(1)?, facts.miners.parent(height, id)?)));
+    let chain =
+        successors(Some((height, tip)), |&(height, id)| Some((height.checked_sub(1)?, facts.block_history.parent(height, id)?)));
     let stored = chain.take(SEARCHED_BLOCKS).filter(|(height, _)| *height > 0).map(|(_, id)| store.block(&id).ok().flatten());
     // The newest blocks may still be on their way to the store.
     let mut blocks: Vec<_> = stored.skip_while(Option::is_none).map_while(|block| block).collect();

@@ -53,7 +53,6 @@ pub use wording::{Format, LineTime, Lines, Routine, affects_lines, describe, lev
 
 pub(crate) use model::{replace_ids, with_short_ids};
 pub(crate) use topics::bounded::push_bounded;
-pub(crate) use topics::chain::ReorgCount;
 pub(crate) use topics::payments::{NodePayments, PaymentCount};
 
 #[cfg(test)]

@@ -30,7 +30,7 @@ pub(super) struct Occurrence {
 
 /// Whether an entry about tips and heights is about a node.
 fn includes(trigger: &Trigger, node: u32, run: RunView<'_>) -> bool {
-    trigger.nodes.contains(node) && (trigger.nodes != Selection::All || run.facts.is_honest(node))
+    trigger.nodes.contains(node) && (trigger.nodes != Selection::All || run.facts.network.is_honest(node))
 }
 
 /// Keeps an event if the entry waits for it.
@@ -71,7 +71,7 @@ fn outweighed(Occurrence { values, number: depth, reorg, .. }: &Occurrence, at_l
     let (node, fork) = (*reorg)?;
     let (_, height, tip, _) = run.facts.running_tips().find(|(own, ..)| *own == node)?;
     let length = height.checked_sub(fork).filter(|length| length.saturating_add(at_least.max(1)) <= *depth)?;
-    (!run.facts.miners.has_child(height, tip)).then(|| values.clone().with_branches(length, *depth))
+    (!run.facts.block_history.has_child(height, tip)).then(|| values.clone().with_branches(length, *depth))
 }
 
 fn occurrence_of(trigger: &Trigger, &NodeEvent { node, ref event, .. }: &NodeEvent, run: RunView<'_>) -> Option<Occurrence> {
@@ -79,12 +79,12 @@ fn occurrence_of(trigger: &Trigger, &NodeEvent { node, ref event, .. }: &NodeEve
     let (RunView { facts, names, .. }, at_least) = (run, trigger.at_least);
     let owner = |account: &AccountId| facts.index(&NodeId(account.0));
     // Only what honest nodes think of a peer counts.
-    let judged = |peer: &NodeId| facts.index(peer).filter(|peer| trigger.nodes.contains(*peer) && facts.is_honest(node));
+    let judged = |peer: &NodeId| facts.index(peer).filter(|peer| trigger.nodes.contains(*peer) && facts.network.is_honest(node));
     let pair = |subject: u32, peer: u32| Values::default().with(Node, names.of(subject)).with(Peer, names.of(peer));
     let seen = |values| Occurrence { values, number: 0, payment: None, reorg: None };
     Some(match (trigger.when, event) {
         (When::Reorg, &Event::Reorg { depth, fork_height, new_tip, .. }) if depth >= at_least && includes(trigger, node, run) => {
-            let winner = facts.miners.first_miner_above(fork_height, new_tip).map(|miner| names.of(miner));
+            let winner = facts.block_history.first_miner_above(fork_height, new_tip).map(|miner| names.of(miner));
             let values = Values::default().with(Node, names.of(node)).with_fork(fork_height).with(Depth, blocks(depth));
             Occurrence { number: depth, ..seen(values.with_optional(Winner, winner)) }
         }
@@ -130,19 +130,20 @@ pub(super) fn check(trigger: &Trigger, run: RunView<'_>) -> Option<Values> {
     // Nodes that are named have to run. Otherwise a condition would hold without the one that it is written for.
     let is_missing = |(node, is_expected)| includes(trigger, node, run) && (is_expected || trigger.nodes != Selection::All);
     let holds = match trigger.when {
-        When::Height | When::Synced | When::Agreement if facts.absent_nodes().any(is_missing) => false,
+        When::Height | When::Synced | When::Agreement if facts.network.absent_nodes().any(is_missing) => false,
         When::Waiting => Scope::new(facts).whole(Measure::Waiting)? >= at_least,
         When::Time => true,
         When::Healed => !run.has_scripted_faults,
         When::Punched => return punched(at_least, run),
         When::Height => tips().map(|(_, height, ..)| height).min()? >= at_least,
         When::Synced => {
-            let best = facts.running_tips().filter(|(node, ..)| facts.is_honest(*node)).map(|(_, height, ..)| height).max()?;
+            let best =
+                facts.running_tips().filter(|(node, ..)| facts.network.is_honest(*node)).map(|(_, height, ..)| height).max()?;
             tips().map(|(_, height, _, is_synced)| is_synced && has_caught_up(height, best)).min()?
         }
         When::Agreement => {
             let (first, _, tip, _) = tips().next()?;
-            tips().all(|(node, _, other, _)| other == tip && facts.are_connected(first, node))
+            tips().all(|(node, _, other, _)| other == tip && facts.network.are_connected(first, node))
         }
         When::Fork => return fork(&tips().map(|(_, height, tip, _)| (height, tip)).collect(), at_least, run),
         When::Lead => {
@@ -176,7 +177,7 @@ fn fork(tips: &SmallSet<(u64, BlockId)>, at_least: u64, run: RunView<'_>) -> Opt
     let pairs =
         tips.iter().enumerate().flat_map(|(position, higher)| tips[position + 1..].iter().map(move |lower| (*higher, *lower)));
     let forks = pairs.filter_map(|(higher, lower)| {
-        let common = run.facts.miners.common_height(higher, lower)?;
+        let common = run.facts.block_history.common_height(higher, lower)?;
         Some((lower.0 - common, higher.0 - common, common))
     });
     let (shorter, longer, common) = forks.max().filter(|(shorter, ..)| *shorter >= at_least.max(1))?;

@@ -1,5 +1,7 @@
 use super::*;
 use crate::preset::TrafficRate;
+use crate::preset::expectation::Expectation;
+use crate::state::model::Verdict;
 use crate::values::Selection;
 use rumormill_node::chain::{BlockId, NodeId, TxId};
 use rumormill_node::proto::{
@@ -555,4 +557,35 @@ fn tips_include_running_and_expected_honest_nodes() {
     assert_eq!(tips(&run), "all 2 nodes agree on block 5 (10101010)");
     run.event(4 * S, 0, Event::Stopped);
     assert_eq!(tips(&run), "n1 is the only honest node that runs, on block 5 (10101010)");
+}
+
+#[test]
+fn confirmed_transfers_never_outnumber_the_submitted_ones() {
+    let submitted = |name| Event::TransactionAccepted { id: TxId([name; 32]), from: None };
+    let mut run = Run::of(&Plan { measure_from: Some(2 * S), ..plan(expectation(What::TransactionsMined, AT_END)) });
+    run.event(S, 0, submitted(1));
+    run.checker.close_deadlines(2 * S);
+    run.event(3 * S, 0, submitted(2)).tip(4 * S, 0, 1, 2);
+    assert_eq!(run.checker.facts().measured_transfers(), (1, 1), "the other one is from the warm-up");
+
+    run.tip(5 * S, 0, 2, 3);
+    assert_eq!(run.line().1, "2 of 2 on the main chain", "the third one is a guest's");
+}
+
+#[test]
+fn transfer_in_a_secret_block_is_not_on_the_main_chain() {
+    let mut run = Run::of(&Plan { adversaries: [2].into(), ..plan(expectation(What::TransactionsMined, AT_END)) });
+    run.event(S, 0, Event::TransactionAccepted { id: TxId([1; 32]), from: None }).tip(S, 2, 1, 1);
+    assert_eq!(run.line().1, "0 of 1 on the main chain");
+}
+
+#[test]
+fn block_goes_stale_with_the_only_node_that_has_it() {
+    let mut run = Run::new(at_most(What::StaleRate, 0.0, since(2 * S)));
+    run.event(S, 0, mined(1, 0, 1)).tip(S, 0, 1, 1).tip(S, 1, 1, 1);
+    run.event(3 * S, 0, mined(2, 1, 2)).tip(3 * S, 0, 2, 2);
+    assert_eq!(run.verdict(), Verdict::Pending);
+
+    run.checker.on_node_down(4 * S, 0);
+    assert_eq!(run.line(), (Verdict::Missed, "50%, at 4s".into()));
 }

@@ -15,7 +15,7 @@ use serde::{Deserialize, Serialize};
 use std::cmp::Reverse;
 use std::sync::Arc;
 
-/// The reorgs of one node or several. The dashboard and the measurements both count with it.
+/// The reorgs of one node or several.
 #[derive(Clone, Copy, Debug, Default, Serialize, Deserialize)]
 pub(crate) struct ReorgCount {
     pub count: u64,

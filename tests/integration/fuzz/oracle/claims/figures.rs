@@ -93,24 +93,27 @@ fn hash_rate(truth: &Truth<'_>, includes: impl Fn(u32) -> bool) -> u64 {
 
 fn blocks(exam: &mut Examination<'_>) {
     let truth = exam.truth;
-    let tips = || truth.tapes.iter().map(|tape| &tape.tips);
-    let first = tips().filter_map(|tips| tips.first()).map(|(_, tip)| tip.height).max().unwrap_or(0);
-    let highest = tips().filter_map(|tips| tips.last()).map(|(_, tip)| tip.height).max().unwrap_or(0);
-    let growth = highest.saturating_sub(first);
-
     let tallies = truth.tapes.iter().flat_map(|tape| &tape.tallies);
     let blocks: BTreeSet<_> = tallies.flat_map(|tally| &tally.mined).collect();
     let mined = blocks.len() as u64;
     expect(exam, Mined, Some(mined));
-    expect(exam, Blocks, Some(growth));
-    expect(exam, Stale, Some(mined.saturating_sub(growth)));
 
-    // The rate is about the longest branch that was ever mined, even if the nodes have left it for a heavier or a final one.
-    let lowest = blocks.iter().map(|(_, height)| **height).min().unwrap_or(0);
-    if lowest > first {
-        let longest = blocks.iter().map(|(_, height)| **height - first).max().unwrap_or(0);
-        expect(exam, StaleRate, share(mined - longest, mined));
+    let first = truth.tapes.iter().filter_map(|tape| tape.tips.first()).map(|(_, tip)| tip.height).max().unwrap_or(0);
+    let highest_mined = blocks.iter().map(|(_, height)| **height).max().unwrap_or(0);
+    let highest = truth.running().map(|(_, node)| node.ledger().tip().height).max().unwrap_or(highest_mined);
+    let mut growth = highest.saturating_sub(first);
+
+    // A node that mines before it has the preloaded chain begins a branch below its end, and that may be the main chain.
+    let lowest = blocks.iter().map(|(_, height)| **height).min().unwrap_or(u64::MAX);
+    if lowest <= first {
+        let most = highest.saturating_sub(lowest - 1).min(mined);
+        growth = shown(exam, Blocks).unwrap_or(0).min(most).max(growth);
     }
+
+    let stale = mined.saturating_sub(growth);
+    expect(exam, Blocks, Some(growth));
+    expect(exam, Stale, Some(stale));
+    expect(exam, StaleRate, share(stale, mined));
 }
 
 fn traffic(exam: &mut Examination<'_>) {

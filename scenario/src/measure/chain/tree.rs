@@ -1,20 +1,15 @@
-//! The blocks of a run around its forks, for the block tree of reports.
+//! The block tree of reports.
 
-use super::TipStatus;
+use super::history::{Block, BlockHistory, BlockKey, Entry};
+use crate::measure::TipStatus;
 use rumormill_node::chain::BlockId;
 use rumormill_node::shared_sort::SharedSort;
 use rumormill_node::small_map::SmallMap;
 use serde::{Deserialize, Serialize};
 use std::cmp::Reverse;
-use std::collections::{BTreeMap, BTreeSet};
-use std::iter::successors;
-use std::time::Duration;
+use std::collections::BTreeSet;
 use strum::IntoStaticStr;
 
-/// Blocks that are kept. If there are more, those far from a fork are dropped first.
-const BLOCKS: usize = 8_192;
-/// Heights below the highest block that are always kept, since a branch may still begin there. No reorg is deeper.
-const RECENT: u64 = 1_024;
 /// A report shows all blocks of a run with no more than this.
 const SHORT: usize = 30;
 /// Blocks in the report of a longer run, around its longest branches.
@@ -22,49 +17,12 @@ const SHOWN: usize = 60;
 /// Heights shown at each end of a branch.
 const ENDS: u64 = 10;
 
-/// Height and id of a block.
-type Key = (u64, BlockId);
-
-pub struct Block {
-    pub parent: BlockId,
-    pub miner: u32,
-    /// When it was mined.
-    pub at: Duration,
-    /// In order of time, if they are kept.
-    pub arrivals: Vec<Arrival>,
-}
-
-/// A block or transaction reached a node. Reports have many, and write each as `[node, delay, from]`.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(from = "ShortArrival", into = "ShortArrival")]
-pub struct Arrival {
-    pub node: u32,
-    /// The node that sent it.
-    pub from: Option<u32>,
-    /// Microseconds since it was created.
-    pub delay: u64,
-}
-
-type ShortArrival = (u32, u64, Option<u32>);
-
-impl From<ShortArrival> for Arrival {
-    fn from((node, delay, from): ShortArrival) -> Self {
-        Self { node, from, delay }
-    }
-}
-
-impl From<Arrival> for ShortArrival {
-    fn from(Arrival { node, from, delay }: Arrival) -> Self {
-        (node, delay, from)
-    }
-}
-
 /// The kind of branch that a block is on.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, IntoStaticStr)]
 #[serde(rename_all = "kebab-case")]
 #[strum(serialize_all = "kebab-case", const_into_str)]
 pub enum Branch {
-    /// The chain of most nodes.
+    /// The longest chain that a running honest node has accepted.
     Main,
     /// Another branch that ends in the tip of a node.
     Open,
@@ -82,99 +40,35 @@ pub enum TreeRow {
     Gap { first: u64, last: u64, lost: Option<usize> },
 }
 
-#[derive(Default)]
-pub struct BlockHistory {
-    blocks: BTreeMap<Key, Block>,
-    /// The lowest height of the run.
-    first: Option<u64>,
-    /// Branches below this height are no longer known.
-    known: u64,
-    /// Reports have the whole tree.
-    is_whole: bool,
-    keeps_arrivals: bool,
-}
-
 impl BlockHistory {
-    pub(super) fn new(is_whole: bool, keeps_arrivals: bool) -> Self {
-        Self { is_whole, keeps_arrivals, ..Self::default() }
-    }
-
-    pub(super) fn on_mined(&mut self, id: BlockId, parent: BlockId, height: u64, miner: u32, at: Duration) {
-        self.first = Some(self.first.map_or(height, |first| first.min(height)));
-        self.blocks.entry((height, id)).or_insert(Block { parent, miner, at, arrivals: Vec::new() });
-        if self.blocks.len() > BLOCKS && !self.is_whole && !self.keeps_arrivals {
-            self.shrink();
-        }
-    }
-
-    pub(super) fn on_received(&mut self, id: BlockId, height: u64, node: u32, from: Option<u32>, at: Duration) {
-        if self.keeps_arrivals
-            && let Some(block) = self.blocks.get_mut(&(height, id))
-        {
-            let delay = at.saturating_sub(block.at).as_micros() as u64;
-            block.arrivals.push(Arrival { node, from, delay });
-        }
-    }
-
     /// All blocks with their heights, ids, and places in the tree: `main`, `open` for another branch with a tip, or `lost`.
     pub fn blocks(&self, tips: &TipStatus) -> impl Iterator<Item = (u64, BlockId, &'static str, &Block)> {
         let places = self.places(tips);
-        self.blocks.iter().map(move |(key, block)| (key.0, key.1, places.get(key).unwrap_or(&Branch::Lost).into_str(), block))
+        self.blocks
+            .iter()
+            .map(move |(key, Entry { block, .. })| (key.0, key.1, places.get(key).unwrap_or(&Branch::Lost).into_str(), block))
     }
 
-    fn shrink(&mut self) {
-        let mut counts: SmallMap<u64, usize> = SmallMap::new();
-        self.blocks.keys().for_each(|(height, _)| *counts.get_or_default(*height) += 1);
-        // The blocks before and after a branch show where it is.
-        let is_near_fork = |height: u64| (height.saturating_sub(1)..=height + 1).any(|near| counts.get(&near) > Some(&1));
-        let top = self.top();
-        self.blocks.retain(|(height, _), _| height + RECENT > top || is_near_fork(*height));
-        while self.blocks.len() > BLOCKS / 2
-            && let Some(((height, _), _)) = self.blocks.pop_first()
-        {
-            self.known = height + 1;
-        }
-    }
-
-    fn top(&self) -> u64 {
-        self.blocks.last_key_value().map_or(0, |((height, _), _)| *height)
-    }
-
-    /// A block and those before it, as far as they are kept.
-    fn chain(&self, tip: Key) -> impl Iterator<Item = Key> {
-        successors(self.blocks.contains_key(&tip).then_some(tip), |key| {
-            let parent = (key.0.checked_sub(1)?, self.blocks.get(key)?.parent);
-            // Far from a fork, all blocks are on the main chain.
-            let before = || self.blocks.range(..(parent.0, BlockId::default())).next_back().map(|(key, _)| *key);
-            if self.blocks.contains_key(&parent) { Some(parent) } else { before() }
-        })
-    }
-
-    /// Blocks on the main chain, and on other branches that end in a tip. The main chain is that of most nodes.
-    fn places(&self, tips: &TipStatus) -> SmallMap<Key, Branch> {
-        let tips: Vec<Key> = tips.groups.iter().map(|(id, height, _)| (*height, *id)).collect();
-        let highest = || self.blocks.last_key_value().map(|(key, _)| *key);
-        let Some(most) = tips.first().copied().or_else(highest) else { return SmallMap::new() };
-        // Some nodes may already have the next block.
-        let continues = |tip: &&Key| self.chain(**tip).take_while(|(height, _)| *height >= most.0).any(|key| key == most);
-        let main = tips.iter().filter(continues).max().copied().unwrap_or(most);
-        let mut places: SmallMap<_, _> = self.chain(main).map(|key| (key, Branch::Main)).collect();
-        for tip in tips {
-            let branch: Vec<_> = self.chain(tip).take_while(|key| !places.contains_key(key)).collect();
+    /// Blocks on the main chain, and on other branches that end in a tip.
+    fn places(&self, tips: &TipStatus) -> SmallMap<BlockKey, Branch> {
+        let followers = tips.groups.iter().map(|(id, height, nodes)| ((*height, *id), nodes.len())).collect();
+        let mut places: SmallMap<_, _> = self.chain(self.main_tip(&followers)).map(|key| (key, Branch::Main)).collect();
+        for tip in followers.keys() {
+            let branch: Vec<_> = self.chain(*tip).take_while(|key| !places.contains_key(key)).collect();
             places.extend(branch.into_iter().map(|key| (key, Branch::Open)));
         }
         places
     }
 
     /// The heights of a report.
-    fn heights(&self, places: &SmallMap<Key, Branch>) -> BTreeSet<u64> {
+    fn heights(&self, places: &SmallMap<BlockKey, Branch>) -> BTreeSet<u64> {
         if self.blocks.len() <= SHORT || self.is_whole {
             return self.blocks.keys().map(|(height, _)| *height).collect();
         }
         // The first block of the branch that each block is on, and for each branch its number of blocks and last height.
         let (mut firsts, mut branches) = (SmallMap::new(), SmallMap::new());
-        for (key, block) in self.blocks.iter().filter(|(key, _)| places.get(key) != Some(&Branch::Main)) {
-            let first: Key = firsts.get(&(key.0.saturating_sub(1), block.parent)).copied().unwrap_or(*key);
+        for (key, Entry { block, .. }) in self.blocks.iter().filter(|(key, _)| places.get(key) != Some(&Branch::Main)) {
+            let first: BlockKey = firsts.get(&(key.0.saturating_sub(1), block.parent)).copied().unwrap_or(*key);
             firsts.insert(*key, first);
             let branch = branches.get_or_insert_with(first, || (0_usize, 0));
             *branch = (branch.0 + 1, key.0);
@@ -200,16 +94,12 @@ impl BlockHistory {
         heights
     }
 
-    fn at(&self, height: u64) -> impl Iterator<Item = (&Key, &Block)> {
-        self.blocks.range((height, BlockId::default())..).take_while(move |((other, _), _)| *other == height)
-    }
-
     /// The block tree, from the lowest block to the highest. In a long run, it has only the blocks around the longest branches, and
     /// says in their place which heights are left out, and how many blocks beside the main chain.
     pub fn tree(&self, tips: &TipStatus) -> Vec<TreeRow> {
         let Some(mut next) = self.first else { return Vec::new() };
         let places = self.places(tips);
-        let place = |key: &Key| places.get(key).copied().unwrap_or(Branch::Lost);
+        let place = |key: &BlockKey| places.get(key).copied().unwrap_or(Branch::Lost);
         let gap = |first: u64, end: u64| {
             let beside = || {
                 self.blocks
@@ -237,26 +127,28 @@ impl BlockHistory {
                 place: place(key),
             }));
         }
-        rows.extend(gap(next, self.top() + 1));
+        rows.extend(gap(next, self.longest_tip.0 + 1));
         rows
     }
 }
 
 #[cfg(test)]
 mod tests {
+    use super::super::history::BLOCKS;
+    use super::super::tests::id;
     use super::*;
-
-    fn id(branch: u8, height: u64) -> BlockId {
-        let mut id = [branch; 32];
-        id[8..16].copy_from_slice(&height.to_be_bytes());
-        BlockId(id)
-    }
+    use rumormill_node::small_set::SmallSet;
+    use std::time::Duration;
 
     /// Mines the blocks after `from` up to `to`. Branch 1 is the main chain, and others begin on it. The miner has the number of the branch.
     fn mine(history: &mut BlockHistory, branch: u8, from: u64, to: u64) {
         for height in from + 1..=to {
             let parent = id(if height == from + 1 { 1 } else { branch }, height - 1);
-            history.on_mined(id(branch, height), parent, height, branch.into(), Duration::from_secs(height));
+            let block = Block { parent, miner: branch.into(), at: Duration::from_secs(height), arrivals: Vec::new() };
+            history.insert((height, id(branch, height)), block, 0);
+            if history.is_full() {
+                history.shrink(&SmallSet::default());
+            }
         }
     }
 

@@ -1,0 +1,237 @@
+//! The index of the blocks that a run has mined.
+//!
+//! Its size is limited. A block that is dropped passes its credits on to its children, so the totals of a chain stay exact however
+//! long ago it has forked.
+
+use super::miners::Credits;
+use rumormill_node::chain::BlockId;
+use rumormill_node::small_map::SmallMap;
+use rumormill_node::small_set::SmallSet;
+use serde::{Deserialize, Serialize};
+use std::cmp::Reverse;
+use std::collections::BTreeMap;
+use std::iter::successors;
+use std::time::Duration;
+
+/// Blocks that are kept. If there are more, those far from a fork are dropped first.
+pub(super) const BLOCKS: usize = 8_192;
+/// Heights below the highest block that are always kept, since a branch may still begin there. No reorg is deeper.
+const RECENT: u64 = 1_024;
+
+/// Height and id of a block.
+pub(crate) type BlockKey = (u64, BlockId);
+
+pub struct Block {
+    pub parent: BlockId,
+    pub miner: u32,
+    /// When it was mined.
+    pub at: Duration,
+    /// In order of time, if they are kept.
+    pub arrivals: Vec<Arrival>,
+}
+
+/// A block or transaction reached a node. Reports have many, and write each as `[node, delay, from]`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(from = "ShortArrival", into = "ShortArrival")]
+pub struct Arrival {
+    pub node: u32,
+    /// The node that sent it.
+    pub from: Option<u32>,
+    /// Microseconds since it was created.
+    pub delay: u64,
+}
+
+type ShortArrival = (u32, u64, Option<u32>);
+
+impl From<ShortArrival> for Arrival {
+    fn from((node, delay, from): ShortArrival) -> Self {
+        Self { node, from, delay }
+    }
+}
+
+impl From<Arrival> for ShortArrival {
+    fn from(Arrival { node, from, delay }: Arrival) -> Self {
+        (node, delay, from)
+    }
+}
+
+pub(super) struct Entry {
+    pub block: Block,
+    /// Its nearest ancestor in the index.
+    pub previous: Option<BlockKey>,
+    /// For the block itself, and for those that were dropped between `previous` and it.
+    pub credits: Credits,
+}
+
+/// The blocks that a run has mined. In a long run, only the latest ones and those around its forks are kept.
+#[derive(Default)]
+pub struct BlockHistory {
+    pub(super) blocks: BTreeMap<BlockKey, Entry>,
+    /// The first block that was mined at the greatest height.
+    pub(super) longest_tip: BlockKey,
+    /// Rises whenever existing entries get other ancestors.
+    pub(super) revision: u64,
+    /// The greatest height with which a node has joined the run.
+    pub(crate) preloaded_height: u64,
+    /// The lowest height at which a block was mined.
+    pub(super) first: Option<u64>,
+    /// Branches below this height are no longer known.
+    pub(super) known: u64,
+    /// Reports have the whole tree.
+    pub(super) is_whole: bool,
+    keeps_arrivals: bool,
+}
+
+impl BlockHistory {
+    pub(crate) fn new(is_whole: bool, keeps_arrivals: bool) -> Self {
+        Self { is_whole, keeps_arrivals, ..Self::default() }
+    }
+
+    pub(crate) fn on_first_start(&mut self, height: u64) {
+        self.preloaded_height = self.preloaded_height.max(height);
+    }
+
+    /// Adds a block. Returns whether it is new.
+    pub(crate) fn insert(&mut self, key: BlockKey, block: Block, reward: u64) -> bool {
+        let (height, _) = key;
+        // Nobody mines the genesis block, but the members of a class can report anything.
+        if height == 0 || self.blocks.contains_key(&key) {
+            return false;
+        }
+
+        self.first = Some(self.first.map_or(height, |first| first.min(height)));
+        if height > self.longest_tip.0 {
+            self.longest_tip = key;
+        }
+
+        let previous = self.nearest((height - 1, block.parent));
+        let credits = Credits::of_block(block.miner, reward);
+        self.blocks.insert(key, Entry { block, previous, credits });
+
+        // The events of different processes can overtake each other.
+        let children: Vec<_> = self.children(key).collect();
+        for child in children {
+            self.blocks.entry(child).and_modify(|entry| entry.previous = Some(key));
+            self.revision += 1;
+        }
+        true
+    }
+
+    pub(crate) fn on_received(&mut self, id: BlockId, height: u64, node: u32, from: Option<u32>, at: Duration) {
+        if self.keeps_arrivals
+            && let Some(Entry { block, .. }) = self.blocks.get_mut(&(height, id))
+        {
+            let delay = at.saturating_sub(block.at).as_micros() as u64;
+            block.arrivals.push(Arrival { node, from, delay });
+        }
+    }
+
+    pub(crate) fn end_warm_up(&mut self) {
+        for entry in self.blocks.values_mut() {
+            entry.credits.end_warm_up();
+        }
+    }
+
+    pub(crate) fn is_full(&self) -> bool {
+        self.blocks.len() > BLOCKS && !self.is_whole && !self.keeps_arrivals
+    }
+
+    /// Makes room. The nodes' `tips` stay, since each may yet become that of the main chain.
+    pub(crate) fn shrink(&mut self, tips: &SmallSet<BlockKey>) {
+        let mut wanted = self.recent_or_near_forks();
+        let excess = wanted.len().saturating_sub(BLOCKS / 2);
+        if let Some((height, _)) = wanted.drain(..excess).next_back() {
+            self.known = self.known.max(height.saturating_add(1));
+        }
+
+        let mut dropped: BTreeMap<BlockKey, Entry> = BTreeMap::new();
+        for (key, mut entry) in std::mem::take(&mut self.blocks) {
+            if let Some(ancestor) = entry.previous.and_then(|previous| dropped.get(&previous)) {
+                entry.previous = ancestor.previous;
+                entry.credits.add(&ancestor.credits);
+            }
+
+            if wanted.binary_search(&key).is_ok() || tips.contains(&key) {
+                self.blocks.insert(key, entry);
+            } else {
+                dropped.insert(key, entry);
+            }
+        }
+        self.revision += 1;
+    }
+
+    fn recent_or_near_forks(&self) -> Vec<BlockKey> {
+        let keys = self.blocks.keys().copied();
+        keys.filter(|(height, _)| self.longest_tip.0 - height < RECENT || self.is_near_fork(*height)).collect()
+    }
+
+    /// The blocks before and after a branch show where it is.
+    fn is_near_fork(&self, height: u64) -> bool {
+        (height.saturating_sub(1)..=height.saturating_add(1)).any(|near| self.at(near).nth(1).is_some())
+    }
+
+    /// The tip of the main chain, given the number of running honest nodes on each tip. Of equally high ones, that with the most nodes
+    /// wins, and then the oldest.
+    pub(super) fn main_tip(&self, followers: &SmallMap<BlockKey, usize>) -> BlockKey {
+        let top = followers.iter().next_back().map(|((height, _), _)| *height);
+        let highest = followers.iter().rev().take_while(|((height, _), _)| Some(*height) == top);
+        let best = highest.max_by_key(|(tip, count)| (**count, self.block(**tip).map(|block| Reverse(block.at))));
+        best.map_or(self.longest_tip, |(tip, _)| *tip)
+    }
+
+    /// This block if the index has it. Otherwise it is presumed to descend from the highest block below it.
+    pub(super) fn nearest(&self, key: BlockKey) -> Option<BlockKey> {
+        if self.blocks.contains_key(&key) {
+            return Some(key);
+        }
+
+        let (below, _) = self.blocks.range(..(key.0, BlockId::default())).next_back()?;
+        // What a newcomer mines before it has the preloaded chain is no part of that.
+        (below.0 > self.preloaded_height).then_some(*below)
+    }
+
+    /// A block and those before it, as far as they are kept.
+    pub(super) fn chain(&self, tip: BlockKey) -> impl Iterator<Item = BlockKey> {
+        successors(self.nearest(tip), |key| self.blocks.get(key)?.previous)
+    }
+
+    pub(super) fn at(&self, height: u64) -> impl Iterator<Item = (&BlockKey, &Block)> {
+        let onward = self.blocks.range((height, BlockId::default())..);
+        onward.take_while(move |((other, _), _)| *other == height).map(|(key, entry)| (key, &entry.block))
+    }
+
+    fn block(&self, key: BlockKey) -> Option<&Block> {
+        self.blocks.get(&key).map(|entry| &entry.block)
+    }
+
+    fn children(&self, (height, id): BlockKey) -> impl Iterator<Item = BlockKey> {
+        // No block has the height 0.
+        self.at(height.wrapping_add(1)).filter(move |(_, block)| block.parent == id).map(|(key, _)| *key)
+    }
+
+    /// Whether a block was mined on top of the one with this height and id.
+    pub(crate) fn has_child(&self, height: u64, id: BlockId) -> bool {
+        self.children((height, id)).next().is_some()
+    }
+
+    pub(crate) fn parent(&self, height: u64, id: BlockId) -> Option<BlockId> {
+        self.block((height, id)).map(|block| block.parent)
+    }
+
+    /// The height of the last block that two chains have in common, each given by the height and id of its tip.
+    pub(crate) fn common_height(&self, mut first: BlockKey, mut second: BlockKey) -> Option<u64> {
+        while first != second {
+            let higher = if first.0 >= second.0 { &mut first } else { &mut second };
+            *higher = (higher.0.checked_sub(1)?, self.block(*higher)?.parent);
+        }
+        Some(first.0)
+    }
+
+    /// Who mined the first block after the height `fork` in the chain that ends with `tip`.
+    pub(crate) fn first_miner_above(&self, fork: u64, tip: BlockId) -> Option<u32> {
+        let first_height = fork.checked_add(1)?;
+        let (tip, _) = self.blocks.range((first_height, BlockId::default())..).find(|((_, id), _)| *id == tip)?;
+        let first = self.chain(*tip).find(|(height, _)| *height == first_height)?;
+        Some(self.block(first)?.miner)
+    }
+}

@@ -1,0 +1,116 @@
+//! Who has mined how much of a chain.
+
+use crate::measure::formulas::ratio;
+use rumormill_node::small_map::SmallMap;
+use std::collections::BTreeMap;
+
+#[derive(Clone, Copy, Default)]
+struct Credit {
+    blocks: u64,
+    /// Wide enough for any sum of rewards, so that each can be taken back exactly.
+    revenue: u128,
+}
+
+/// What each miner has contributed to a stretch of a chain.
+#[derive(Default)]
+pub(super) struct Credits {
+    length: u64,
+    /// Without the blocks of the warm-up.
+    by_miner: SmallMap<u32, Credit>,
+}
+
+impl Credits {
+    pub(super) fn of_block(miner: u32, reward: u64) -> Self {
+        let mut by_miner = SmallMap::new();
+        by_miner.insert(miner, Credit { blocks: 1, revenue: reward.into() });
+        Self { length: 1, by_miner }
+    }
+
+    pub(super) fn add(&mut self, other: &Self) {
+        self.length += other.length;
+        for (miner, credit) in other.by_miner.iter() {
+            let total = self.by_miner.get_or_default(*miner);
+            total.blocks += credit.blocks;
+            total.revenue += credit.revenue;
+        }
+    }
+
+    /// Takes back credits that were added before.
+    pub(super) fn subtract(&mut self, other: &Self) {
+        self.length -= other.length;
+        for (miner, credit) in other.by_miner.iter() {
+            let total = self.by_miner.get_or_default(*miner);
+            total.blocks -= credit.blocks;
+            total.revenue -= credit.revenue;
+        }
+    }
+
+    pub(super) fn end_warm_up(&mut self) {
+        self.by_miner.clear();
+    }
+
+    /// All its blocks, including those of the warm-up.
+    pub(super) const fn length(&self) -> u64 {
+        self.length
+    }
+
+    pub(super) fn credited_blocks(&self) -> u64 {
+        self.by_miner.values().map(|credit| credit.blocks).sum()
+    }
+
+    pub(super) fn share(&self, includes: &dyn Fn(u32) -> bool) -> Option<f64> {
+        let theirs = self.by_miner.iter().filter(|(miner, _)| includes(**miner));
+        ratio(theirs.map(|(_, credit)| credit.blocks).sum(), self.credited_blocks())
+    }
+}
+
+/// The blocks of one miner.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct MinedBlocks {
+    pub all: u64,
+    pub on_main_chain: u64,
+    /// Rewards and fees of those on the main chain, in the smallest unit.
+    pub revenue: u64,
+}
+
+/// The blocks that each miner has found since the warm-up.
+#[derive(Default)]
+pub struct Miners {
+    pub counts: BTreeMap<u32, MinedBlocks>,
+}
+
+impl Miners {
+    pub(crate) fn on_mined(&mut self, miner: u32) {
+        self.counts.entry(miner).or_default().all += 1;
+    }
+
+    pub(super) fn set_main_chain(&mut self, credits: &Credits) {
+        for (miner, count) in &mut self.counts {
+            let credit = credits.by_miner.get(miner).copied().unwrap_or_default();
+            count.on_main_chain = credit.blocks;
+            count.revenue = u64::try_from(credit.revenue).unwrap_or(u64::MAX);
+        }
+    }
+
+    /// The number of blocks of the main chain.
+    pub fn chain_length(&self) -> u64 {
+        self.counts.values().map(|count| count.on_main_chain).sum()
+    }
+
+    /// The number of mined blocks that are not on it.
+    pub(crate) fn stale_blocks(&self) -> u64 {
+        self.counts.values().map(|count| count.all.saturating_sub(count.on_main_chain)).sum()
+    }
+
+    /// The part of all mined blocks that is not on the main chain.
+    pub fn stale_rate(&self) -> Option<f64> {
+        ratio(self.stale_blocks(), self.counts.values().map(|count| count.all).sum())
+    }
+
+    /// The part of the main chain that these nodes mined.
+    pub fn share(&self, includes: impl Fn(u32) -> bool) -> Option<f64> {
+        let length = self.chain_length();
+        let counts = self.counts.iter().filter(|(node, _)| includes(**node));
+        (length > 0).then(|| counts.map(|(_, count)| count.on_main_chain).sum::<u64>() as f64 / length as f64)
+    }
+}

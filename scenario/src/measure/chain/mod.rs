@@ -1,0 +1,141 @@
+//! The model of the chain that all measures read.
+//!
+//! [`BlockHistory`] is the index of the blocks that the run has mined. Two chains lead through it:
+//!
+//! - The *main* chain is the longest one that a running honest node has accepted. Miners' shares, stale blocks, growth, confirmed
+//!   payments and the block tree all refer to it. While no honest node runs, the longest mined chain takes its place.
+//! - The *longest mined* chain may be secret, or known only to a node that is down.
+//!
+//! Each keeps running totals. When its tip moves, only the blocks between the old and the new tip are visited.
+
+mod history;
+mod miners;
+#[cfg(test)]
+mod tests;
+mod tree;
+
+pub(super) use history::BlockKey;
+pub use history::{Arrival, Block, BlockHistory};
+pub(super) use miners::Miners;
+pub use tree::{Branch, TreeRow};
+
+use miners::Credits;
+use rumormill_node::small_map::SmallMap;
+
+/// A path through the index, and who has mined it.
+#[derive(Default)]
+pub(super) struct Chain {
+    tip: BlockKey,
+    /// Its highest block in the index. That is the tip, unless the tip was mined outside the run.
+    last_indexed: Option<BlockKey>,
+    credits: Credits,
+}
+
+impl Chain {
+    pub(super) const fn tip(&self) -> BlockKey {
+        self.tip
+    }
+
+    /// The part of it that these nodes have mined since the warm-up.
+    pub(super) fn share(&self, includes: &dyn Fn(u32) -> bool) -> Option<f64> {
+        self.credits.share(includes)
+    }
+
+    /// Its blocks that were preloaded, or mined by a guest.
+    const fn foreign_blocks(&self) -> u64 {
+        self.tip.0.saturating_sub(self.credits.length())
+    }
+
+    fn move_to(&mut self, tip: BlockKey, history: &BlockHistory) {
+        let mut old = self.last_indexed;
+        let mut new = history.nearest(tip);
+        self.tip = tip;
+        self.last_indexed = new;
+
+        // Step back on whichever branch is higher, until the two meet.
+        while old != new
+            && let Some(entry) = old.max(new).and_then(|key| history.blocks.get(&key))
+        {
+            if old > new {
+                self.credits.subtract(&entry.credits);
+                old = entry.previous;
+            } else {
+                self.credits.add(&entry.credits);
+                new = entry.previous;
+            }
+        }
+    }
+}
+
+/// Follows the main chain and the longest mined one.
+#[derive(Default)]
+pub(super) struct Chains {
+    main: Chain,
+    longest_mined: Chain,
+    /// The revision of the index in which the two were counted.
+    revision: u64,
+    /// The number of running honest nodes on each tip.
+    followers: SmallMap<BlockKey, usize>,
+    /// The foreign blocks of the main chain at the end of the warm-up.
+    earlier_foreign_blocks: u64,
+    /// That of the last block in the first stream.
+    pub(super) difficulty: Option<u64>,
+}
+
+impl Chains {
+    pub(super) const fn main(&self) -> &Chain {
+        &self.main
+    }
+
+    pub(super) const fn longest_mined(&self) -> &Chain {
+        &self.longest_mined
+    }
+
+    /// The blocks of the main chain that are newer than the warm-up, whoever has mined them.
+    pub(super) fn growth(&self, history: &BlockHistory) -> u64 {
+        let earlier = self.earlier_foreign_blocks.max(history.preloaded_height);
+        let of_guests = self.main.foreign_blocks().saturating_sub(earlier);
+        self.main.credits.credited_blocks().saturating_add(of_guests)
+    }
+
+    /// An honest node has changed its tip. It has none while it is down.
+    pub(super) fn move_follower(&mut self, from: Option<BlockKey>, to: Option<BlockKey>) {
+        if let Some(tip) = from
+            && let Some(count) = self.followers.get_mut(&tip)
+        {
+            *count -= 1;
+            if *count == 0 {
+                self.followers.remove(&tip);
+            }
+        }
+        if let Some(tip) = to {
+            *self.followers.get_or_default(tip) += 1;
+        }
+    }
+
+    /// Catches up with the index and the followers, and credits the miners with their blocks of the main chain.
+    pub(super) fn update(&mut self, history: &BlockHistory, miners: &mut Miners) {
+        let is_outdated = self.revision != history.revision;
+        if is_outdated {
+            self.revision = history.revision;
+            self.main = Chain::default();
+            self.longest_mined = Chain::default();
+        }
+
+        if self.longest_mined.tip != history.longest_tip {
+            self.longest_mined.move_to(history.longest_tip, history);
+        }
+
+        let before = self.main.last_indexed;
+        self.main.move_to(history.main_tip(&self.followers), history);
+        if is_outdated || self.main.last_indexed != before {
+            miners.set_main_chain(&self.main.credits);
+        }
+    }
+
+    pub(super) fn end_warm_up(&mut self) {
+        self.earlier_foreign_blocks = self.main.foreign_blocks();
+        self.main.credits.end_warm_up();
+        self.longest_mined.credits.end_warm_up();
+    }
+}

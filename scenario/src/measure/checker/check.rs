@@ -1,0 +1,245 @@
+//! How one expectation gets its verdict, from a probe and a window.
+//!
+//! - At the end: the probe decides when the run ends.
+//! - By a time: it decides at that time, or as soon as it holds for good.
+//! - From a time: the expectation is missed as soon as the probe fails, and otherwise met when the run ends.
+//!
+//! An expectation stays pending if the run ends before its window, or if it may fail only because the run is shorter or longer than
+//! its preset says.
+
+use super::window::{Streak, Window};
+use crate::measure::probe::{Probe, Subject};
+use crate::measure::{RunFacts, Traffic};
+use crate::preset::Plan;
+use crate::preset::expectation::{Expectation, What};
+use crate::state::model::{ExpectationLine, FailureKind, RunFailure, Verdict};
+use crate::values::{Selection, format_duration};
+use rumormill_node::proto::{Event, NodeEvent};
+use std::time::Duration;
+
+enum Status {
+    Open,
+    /// The run has ended without deciding it, and `measured` says why.
+    Excused {
+        measured: String,
+    },
+    Decided {
+        verdict: Verdict,
+        at: Duration,
+        measured: String,
+        is_unmeasured: bool,
+    },
+}
+
+pub(super) struct Check {
+    pub(super) expectation: Expectation,
+    /// Whether each node belongs to the expectation.
+    members: Vec<bool>,
+    probe: Probe,
+    window: Window,
+    /// How long the probe may fail before that counts.
+    tolerance: Duration,
+    streak: Streak,
+    status: Status,
+}
+
+impl Check {
+    pub(super) fn new(expectation: &Expectation, plan: &Plan, facts: &RunFacts) -> Self {
+        let members = (0..plan.count).map(|node| match &expectation.nodes {
+            // Adversaries belong to an expectation only if it names nodes.
+            Selection::All => facts.network.is_honest(node),
+            named => named.contains(node),
+        });
+        let window = Window::of(expectation);
+        // A block may be on its way at any fixed time. At its end, a run waits for it instead.
+        let may_lapse = expectation.what == What::SameTip && window != Window::AtEnd;
+
+        let mut check = Self {
+            expectation: expectation.clone(),
+            members: members.collect(),
+            probe: Probe::new(expectation, plan),
+            window,
+            tolerance: if may_lapse { plan.settling_time() } else { Duration::ZERO },
+            streak: Streak::None,
+            status: Status::Open,
+        };
+        check.observe(Duration::ZERO, facts);
+        check
+    }
+
+    /// An honest node was added to the run.
+    pub(super) fn add_node(&mut self) {
+        self.members.push(self.expectation.nodes.contains(self.members.len() as u32));
+    }
+
+    pub(super) fn end_warm_up(&mut self) {
+        self.probe.end_warm_up();
+    }
+
+    pub(super) fn on_event(&mut self, event: &NodeEvent, traffic: Traffic, now: Duration, facts: &RunFacts) {
+        if self.probe.on_event(event, traffic, Subject { facts, members: &self.members }) {
+            self.update(now, facts);
+        }
+
+        if matches!(event.event, Event::Started { .. }) && self.subject(facts).includes(event.node) {
+            // An earlier agreement did not include this node.
+            self.streak.forget_if_ended();
+            self.update(now, facts);
+        }
+    }
+
+    pub(super) fn on_node_down(&mut self, node: u32, now: Duration, facts: &RunFacts) {
+        if self.probe.on_node_changed(node, Subject { facts, members: &self.members }) {
+            self.update(now, facts);
+        }
+    }
+
+    /// The probe's result may have changed.
+    pub(super) fn update(&mut self, now: Duration, facts: &RunFacts) {
+        if self.is_decided() {
+            return;
+        }
+
+        self.observe(now, facts);
+        let holds = self.streak.covers(now, self.tolerance);
+        match self.window {
+            Window::By(_) if holds && self.probe.is_irreversible() => self.decide(Verdict::Met, now, facts),
+            Window::From(start) if !holds && start <= now => self.decide(Verdict::Missed, now, facts),
+            _ => {}
+        }
+    }
+
+    /// Time passes from `now` to `then` without events.
+    pub(super) fn advance(&mut self, now: Duration, then: Duration, facts: &RunFacts) {
+        if self.is_decided() {
+            return;
+        }
+
+        self.probe.advance(now, then, facts);
+        match self.window {
+            Window::By(deadline) if deadline < then => self.close_deadline(deadline, facts),
+            Window::From(start) => {
+                let expiry = self.streak.expiry(self.tolerance).filter(|expiry| *expiry > start);
+                for moment in [Some(start), expiry].into_iter().flatten().filter(|at| now < *at && *at <= then) {
+                    self.observe(moment, facts);
+                    if !self.is_met(moment, facts) {
+                        return self.decide(Verdict::Missed, moment, facts);
+                    }
+                }
+            }
+            Window::By(_) | Window::AtEnd => {}
+        }
+    }
+
+    /// Gives the verdict if its deadline has come.
+    pub(super) fn close_deadline(&mut self, now: Duration, facts: &RunFacts) {
+        if !self.is_decided() && matches!(self.window, Window::By(deadline) if deadline <= now) {
+            self.observe(now, facts);
+            let verdict = if self.is_met(now, facts) { Verdict::Met } else { Verdict::Missed };
+            self.decide(verdict, now, facts);
+        }
+    }
+
+    /// The run ends. `planned` is the duration of its preset.
+    pub(super) fn finish(&mut self, now: Duration, planned: Option<Duration>, facts: &RunFacts) {
+        if self.is_decided() || !self.window.is_reached(now) {
+            return;
+        }
+
+        self.observe(now, facts);
+        if self.is_met(now, facts) {
+            self.decide(Verdict::Met, now, facts);
+        } else if let Some(status) = planned.and_then(|planned| self.excuse(now, planned, facts)) {
+            self.status = status;
+        } else {
+            self.decide(Verdict::Missed, now, facts);
+        }
+    }
+
+    /// The status of an unmet expectation, if the length of the run may be to blame.
+    fn excuse(&self, now: Duration, planned: Duration, facts: &RunFacts) -> Option<Status> {
+        let subject = self.subject(facts);
+        let is_shortened = now < planned;
+        let Probe::Quantity(quantity) = &self.probe else { return is_shortened.then_some(Status::Open) };
+
+        let has_held_as_planned = matches!(self.streak, Streak::Until(end) if end > planned);
+        let reason = if has_held_as_planned && quantity.limits_count() {
+            format!("the limit is for {}", format_duration(planned))
+        } else if is_shortened && quantity.is_share_of_blocks() {
+            "too few blocks to decide".to_owned()
+        } else {
+            return (is_shortened && quantity.may_still_hold(subject)).then_some(Status::Open);
+        };
+        Some(Status::Excused { measured: format!("{}: {reason}", self.probe.describe(subject)) })
+    }
+
+    fn observe(&mut self, now: Duration, facts: &RunFacts) {
+        self.streak.record(self.probe.holds(self.subject(facts)), now);
+        // The tolerance is for blocks on their way, and none crosses a partition.
+        if !self.tolerance.is_zero() && self.probe.is_partitioned(facts) {
+            self.streak.forget_if_ended();
+        }
+    }
+
+    fn decide(&mut self, verdict: Verdict, at: Duration, facts: &RunFacts) {
+        let subject = self.subject(facts);
+        let seen = self.probe.describe(subject);
+        let measured = match (self.window, verdict, self.streak) {
+            (Window::AtEnd, ..) => seen,
+            (Window::By(_), Verdict::Met, Streak::Since(start)) => format!("{seen}, since {}", format_duration(start)),
+            (_, Verdict::Met, Streak::Until(end)) => format!("{seen}; one tip until {}", format_duration(end)),
+            _ => format!("{seen}, at {}", format_duration(at)),
+        };
+        self.status = Status::Decided { verdict, at, measured, is_unmeasured: self.probe.is_empty(subject) };
+    }
+
+    fn subject<'a>(&'a self, facts: &'a RunFacts) -> Subject<'a> {
+        Subject { facts, members: &self.members }
+    }
+
+    /// Whether it is met if this is its last moment.
+    fn is_met(&self, now: Duration, facts: &RunFacts) -> bool {
+        self.streak.covers(now, self.tolerance) && !self.probe.lacks_value(self.subject(facts))
+    }
+
+    const fn is_decided(&self) -> bool {
+        matches!(self.status, Status::Decided { .. })
+    }
+
+    pub(super) const fn is_missed(&self) -> bool {
+        matches!(self.status, Status::Decided { verdict: Verdict::Missed, .. })
+    }
+
+    pub(super) const fn decided_at(&self) -> Option<Duration> {
+        if let Status::Decided { at, .. } = self.status { Some(at) } else { None }
+    }
+
+    /// Whether a run that ends now is long enough to decide it.
+    pub(super) fn can_decide(&self, now: Duration) -> bool {
+        self.is_decided() || self.window.is_reached(now)
+    }
+
+    /// Whether the end of the run should wait a little for it.
+    pub(super) fn is_settling(&self, facts: &RunFacts) -> bool {
+        // Those without bounds are about nodes that converge.
+        let converges = self.expectation.what.unit().is_none();
+        self.window == Window::AtEnd && converges && !self.probe.holds(self.subject(facts))
+    }
+
+    pub(super) fn line(&self, facts: &RunFacts) -> ExpectationLine {
+        let (verdict, measured) = match &self.status {
+            Status::Open => (Verdict::Pending, self.probe.describe(self.subject(facts))),
+            Status::Excused { measured } => (Verdict::Pending, measured.clone()),
+            Status::Decided { verdict, measured, .. } => (*verdict, measured.clone()),
+        };
+        ExpectationLine { text: self.expectation.named(&facts.network.names), verdict, measured }
+    }
+
+    pub(super) fn failure(&self, facts: &RunFacts) -> Option<RunFailure> {
+        let Status::Decided { verdict: Verdict::Missed, at, ref measured, is_unmeasured } = self.status else { return None };
+        // The kind identifies the failure across runs, whatever their nodes are called.
+        let kind = FailureKind::Expectation(self.expectation.to_string());
+        let text = format!("missed: {} ({measured})", self.expectation.named(&facts.network.names));
+        Some(RunFailure { is_unmeasured, ..RunFailure::new(at, kind, "an expectation is missed".to_owned(), text) })
+    }
+}

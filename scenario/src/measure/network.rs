@@ -1,0 +1,204 @@
+//! The nodes of a run: who they are, which of them run, and who can reach whom.
+
+use super::TipStatus;
+use super::chain::{BlockHistory, BlockKey};
+use super::node_facts::{NodeFacts, OpenConnection};
+use crate::preset::Plan;
+use crate::values::NameTable;
+use rumormill_node::chain::{BlockId, NodeId};
+use rumormill_node::proto::{ConnectionId, SyncPhase};
+use rumormill_node::small_set::SmallSet;
+use std::collections::{BTreeSet, HashMap};
+use std::time::Duration;
+
+#[derive(Default)]
+pub(crate) struct Network {
+    pub(super) nodes: Vec<NodeFacts>,
+    /// The group of each node: nodes of different groups cannot reach each other.
+    pub(super) groups: Vec<u32>,
+    adversaries: Vec<bool>,
+    /// See [`Plan::starved`].
+    starved: BTreeSet<u32>,
+    pub(super) indices: HashMap<NodeId, u32>,
+    pub(crate) names: NameTable,
+    /// Honest nodes that run.
+    pub(super) running: u32,
+    /// When an honest node first banned an adversary.
+    pub(super) first_ban: Option<Duration>,
+}
+
+impl Network {
+    pub(super) fn new(plan: &Plan) -> Self {
+        Self {
+            nodes: vec![NodeFacts::default(); plan.count as usize],
+            groups: vec![0; plan.count as usize],
+            starved: plan.starved.clone(),
+            adversaries: (0..plan.count).map(|node| plan.adversaries.contains(&node)).collect(),
+            names: NameTable::new(&plan.names),
+            ..Self::default()
+        }
+    }
+
+    /// An honest node was added to the run.
+    pub(super) fn add_node(&mut self) {
+        self.nodes.push(NodeFacts::default());
+        self.groups.push(0);
+        self.adversaries.push(false);
+    }
+
+    pub(super) fn on_started(&mut self, node: u32, id: NodeId) {
+        self.indices.insert(id, node);
+        self.count_running();
+    }
+
+    pub(super) fn set_down(&mut self, node: u32) {
+        if let Some(node) = self.nodes.get_mut(node as usize) {
+            node.set_down();
+        }
+        self.count_running();
+    }
+
+    /// An honest node has banned a peer.
+    pub(super) fn on_ban(&mut self, peer: &NodeId, at: Duration) {
+        if self.index(peer).is_some_and(|node| !self.is_honest(node)) {
+            self.first_ban.get_or_insert(at);
+        }
+    }
+
+    /// The index of the node with this id.
+    pub(super) fn index(&self, id: &NodeId) -> Option<u32> {
+        self.indices.get(id).copied()
+    }
+
+    /// The node at the other end of a connection.
+    pub(super) fn peer_of(&self, node: u32, connection: ConnectionId) -> Option<u32> {
+        self.index(&self.nodes.get(node as usize)?.peer(connection)?)
+    }
+
+    pub(super) fn running_node(&self, node: u32) -> Option<&NodeFacts> {
+        self.nodes.get(node as usize).filter(|node| node.is_running)
+    }
+
+    pub(super) fn running_nodes(&self) -> impl Iterator<Item = &NodeFacts> {
+        self.nodes.iter().filter(|node| node.is_running)
+    }
+
+    /// Whether a node has a say in what the main chain is, and has to agree on it.
+    fn is_follower(&self, node: u32) -> bool {
+        self.is_honest(node) && !self.starved.contains(&node)
+    }
+
+    /// The tip of such a node, while it runs.
+    pub(super) fn followed_tip(&self, index: u32) -> Option<BlockKey> {
+        let node = self.running_node(index)?;
+        self.is_follower(index).then_some((node.height, node.tip))
+    }
+
+    /// The tips of the honest nodes, except those that the preset starves.
+    pub(super) fn tips(&self) -> TipStatus {
+        let active =
+            (0..).zip(&self.nodes).filter(|(index, node)| (node.is_running || node.is_expected) && self.is_follower(*index));
+        TipStatus::new(active.map(|(index, node)| (index, node.is_running.then_some((node.tip, node.height)))))
+    }
+
+    /// Index, height and tip of each running node, and whether it considers itself synchronized.
+    pub(crate) fn running_tips(&self) -> impl Iterator<Item = (u32, u64, BlockId, bool)> {
+        let running = (0..).zip(&self.nodes).filter(|(_, node)| node.is_running);
+        running.map(|(index, node)| (index, node.height, node.tip, node.phase == SyncPhase::Synced))
+    }
+
+    /// The height that all honest nodes can reach: that of the highest one, or 0 if some nodes cannot reach each other.
+    pub(super) fn common_height(&self) -> u64 {
+        if self.groups.iter().any(|group| Some(group) != self.groups.first()) {
+            return 0;
+        }
+        self.honest_nodes().filter(|(_, node)| node.is_running).map(|(_, node)| node.height).max().unwrap_or(0)
+    }
+
+    /// The part of the hash power of the running nodes that adversaries have.
+    pub(crate) fn adversary_power(&self) -> Option<f64> {
+        let running = || (0..).zip(&self.nodes).filter(|(_, node)| node.is_running);
+        let all: u64 = running().map(|(_, node)| node.tries).sum();
+        let theirs: u64 = running().filter(|(index, _)| !self.is_honest(*index)).map(|(_, node)| node.tries).sum();
+        (all > 0).then(|| theirs as f64 / all as f64)
+    }
+
+    /// For each running honest node, whether each of its peers is an adversary.
+    pub(crate) fn adversary_peers(&self) -> impl Iterator<Item = Vec<bool>> {
+        let is_adversary = |connection: &OpenConnection| self.index(&connection.peer).is_some_and(|peer| !self.is_honest(peer));
+        self.honest_nodes()
+            .filter(|(_, node)| node.is_running)
+            .map(move |(_, node)| node.ready_peers().map(is_adversary).collect())
+    }
+
+    /// The nodes that do not run, and whether they should: they are still starting, or have failed.
+    pub(crate) fn absent_nodes(&self) -> impl Iterator<Item = (u32, bool)> {
+        (0..).zip(&self.nodes).filter(|(_, node)| !node.is_running).map(|(index, node)| (index, node.is_expected))
+    }
+
+    /// Adversaries that are down don't count.
+    pub(super) fn running_adversaries(&self) -> impl Iterator<Item = u32> {
+        self.running_tips().map(|(node, ..)| node).filter(|node| !self.is_honest(*node))
+    }
+
+    /// The nodes that have run, and no longer do.
+    pub(crate) fn down_count(&self) -> usize {
+        self.nodes.iter().filter(|node| node.has_started && !node.is_running).count()
+    }
+
+    /// The number of groups of running nodes that cannot reach each other.
+    pub(crate) fn side_count(&self) -> usize {
+        self.running_tips().map(|(node, ..)| self.groups.get(node as usize)).collect::<SmallSet<_>>().len()
+    }
+
+    /// Whether two nodes can reach each other.
+    pub(crate) fn are_connected(&self, first: u32, second: u32) -> bool {
+        self.groups.get(first as usize) == self.groups.get(second as usize)
+    }
+
+    pub(crate) fn is_honest(&self, node: u32) -> bool {
+        self.adversaries.get(node as usize) == Some(&false)
+    }
+
+    pub(super) fn honest_nodes(&self) -> impl Iterator<Item = (u32, &NodeFacts)> {
+        (0..).zip(&self.nodes).filter(|(index, _)| self.is_honest(*index))
+    }
+
+    pub(crate) fn has_adversaries(&self) -> bool {
+        self.adversaries.contains(&true)
+    }
+
+    /// The number of a node's peers that are no adversaries.
+    pub(super) fn honest_peers(&self, node: &NodeFacts) -> u64 {
+        let peers: SmallSet<_> = node.ready_peers().map(|connection| connection.peer).collect();
+        peers.iter().filter(|peer| self.index(peer).is_none_or(|peer| self.is_honest(peer))).count() as u64
+    }
+
+    /// The number of honest peers to which a node has outbound connections.
+    pub(super) fn honest_outbound(&self, node: &NodeFacts) -> u64 {
+        let outbound = node.ready_peers().filter(|connection| connection.is_outbound);
+        let peers: SmallSet<_> = outbound.filter_map(|connection| self.index(&connection.peer)).collect();
+        peers.into_iter().filter(|peer| self.is_honest(*peer)).count() as u64
+    }
+
+    fn count_running(&mut self) {
+        let running = self.honest_nodes().filter(|(_, node)| node.is_running).count();
+        self.running = u32::try_from(running).unwrap_or(u32::MAX);
+    }
+
+    /// The number of branches that honest nodes follow. A node that is merely behind adds none.
+    pub(super) fn branch_count(&self, history: &BlockHistory) -> usize {
+        let honest = self.running_tips().filter(|(node, ..)| self.is_honest(*node));
+        let tips: SmallSet<_> = honest.map(|(_, height, tip, _)| (height, tip)).collect();
+
+        let mut ends: Vec<BlockKey> = Vec::new();
+        for tip in tips.into_iter().rev() {
+            // The blocks that a chain starts with have no known ancestors, and all nodes share them.
+            let leads_to = |end: &BlockKey| history.common_height(*end, tip).is_none_or(|common| common == tip.0);
+            if !ends.iter().any(leads_to) {
+                ends.push(tip);
+            }
+        }
+        ends.len()
+    }
+}

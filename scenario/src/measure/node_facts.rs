@@ -1,0 +1,146 @@
+//! What is known of one node, collected from its events.
+
+use super::traffic::{KindTotals, Traffic};
+use crate::state::NodePayments;
+use rumormill_node::chain::{BlockId, NodeId};
+use rumormill_node::proto::{ConnectionId, Direction, Event, KindCount, PeerTraffic, SyncPhase};
+use rumormill_node::small_map::SmallMap;
+use rumormill_node::small_set::SmallSet;
+use std::borrow::Cow;
+use std::collections::BTreeMap;
+
+#[derive(Clone, Debug)]
+pub(super) struct OpenConnection {
+    pub(super) peer: NodeId,
+    pub(super) is_outbound: bool,
+    /// The handshake completed.
+    is_ready: bool,
+    /// The latest counters.
+    traffic: PeerTraffic,
+}
+
+#[derive(Clone, Debug, Default)]
+pub(super) struct NodeFacts {
+    pub(super) has_started: bool,
+    pub(super) is_running: bool,
+    /// The node should run, but has not started yet or has failed.
+    pub(super) is_expected: bool,
+    pub(super) tip: BlockId,
+    pub(super) height: u64,
+    pub(super) phase: SyncPhase,
+    /// The height of its best header, as of its last report.
+    pub(super) headers: u64,
+    pub(super) received_blocks: u64,
+    /// Hashes per second.
+    pub(super) tries: u64,
+    pub(super) payments: NodePayments,
+    connections: SmallMap<ConnectionId, OpenConnection>,
+    duplicates: u64,
+    /// The latest counts, in the order of the node's reports.
+    messages: Vec<(Cow<'static, str>, KindTotals)>,
+}
+
+impl NodeFacts {
+    /// Processes an event of this node, and adds its messages to `totals`. Returns the traffic that the event reports.
+    pub(super) fn on_event(&mut self, event: &Event, totals: &mut BTreeMap<Cow<'static, str>, KindTotals>) -> Traffic {
+        let mut traffic = Traffic::default();
+        match event {
+            Event::Started { height, tip, mining, .. } => {
+                *self = Self {
+                    payments: std::mem::take(&mut self.payments),
+                    has_started: true,
+                    is_running: true,
+                    tip: *tip,
+                    height: *height,
+                    tries: mining.unwrap_or(0),
+                    ..Self::default()
+                };
+            }
+            Event::MiningChanged { tries_per_second } => self.tries = tries_per_second.unwrap_or(0),
+            Event::Connected { connection, peer, direction, .. } => {
+                let is_outbound = *direction == Direction::Outbound;
+                let new = OpenConnection { peer: *peer, is_outbound, is_ready: false, traffic: PeerTraffic::default() };
+                self.connections.insert(*connection, new);
+            }
+            Event::NewPeer { connection, .. } => {
+                if let Some(connection) = self.connections.get_mut(connection) {
+                    connection.is_ready = true;
+                }
+            }
+            Event::Disconnected { connection, traffic: last, .. } => {
+                traffic = self.sent_since_last(&PeerTraffic { connection: connection.0, ..*last });
+                self.connections.remove(connection);
+            }
+            Event::TipChanged { id, height, .. } => {
+                self.tip = *id;
+                self.height = *height;
+            }
+            Event::Sync { phase, headers, .. } => {
+                self.phase = *phase;
+                self.headers = *headers;
+            }
+            Event::TrafficStats { peers, duplicates, messages, .. } => {
+                for peer in peers {
+                    traffic.add(self.sent_since_last(peer));
+                }
+                traffic.duplicates = duplicates.saturating_sub(std::mem::replace(&mut self.duplicates, *duplicates));
+                self.count_messages(messages, totals);
+            }
+            Event::BlockReceived { .. } => {
+                traffic.deliveries = 1;
+                self.received_blocks += 1;
+            }
+            Event::TransactionAccepted { from: Some(_), .. } => traffic.deliveries = 1,
+            _ => {}
+        }
+        traffic
+    }
+
+    pub(super) fn set_down(&mut self) {
+        self.is_running = false;
+        self.is_expected = false;
+        self.connections.clear();
+        self.phase = SyncPhase::Idle;
+    }
+
+    pub(super) fn peer(&self, connection: ConnectionId) -> Option<NodeId> {
+        self.connections.get(&connection).map(|connection| connection.peer)
+    }
+
+    pub(super) fn ready_peers(&self) -> impl Iterator<Item = &OpenConnection> {
+        self.connections.values().filter(|connection| connection.is_ready)
+    }
+
+    /// The number of different peers.
+    pub(super) fn peer_count(&self) -> u64 {
+        self.ready_peers().map(|connection| connection.peer).collect::<SmallSet<_>>().len() as u64
+    }
+
+    /// Adds the messages since the last statistics. The counters of a restarted node start at zero.
+    fn count_messages(&mut self, counts: &[KindCount], totals: &mut BTreeMap<Cow<'static, str>, KindTotals>) {
+        // New kinds appear between the known ones.
+        let mut before = std::mem::take(&mut self.messages).into_iter().peekable();
+        for KindCount { kind, count, bytes, sent, .. } in counts {
+            let new = KindTotals { sent: *sent, received: *count, bytes: *bytes };
+            let (_, old) = before.next_if(|(known, _)| known == kind).unwrap_or_default();
+            if new != old {
+                let total = totals.entry(kind.clone()).or_default();
+                total.sent = total.sent.saturating_add(new.sent.saturating_sub(old.sent));
+                total.received = total.received.saturating_add(new.received.saturating_sub(old.received));
+                total.bytes = total.bytes.saturating_add(new.bytes.saturating_sub(old.bytes));
+            }
+            self.messages.push((kind.clone(), new));
+        }
+    }
+
+    /// What was sent on a connection since its counters were last read.
+    fn sent_since_last(&mut self, counters: &PeerTraffic) -> Traffic {
+        let Some(connection) = self.connections.get_mut(&ConnectionId(counters.connection)) else { return Traffic::default() };
+        let previous = std::mem::replace(&mut connection.traffic, *counters);
+        Traffic {
+            messages: counters.messages_out.saturating_sub(previous.messages_out),
+            bytes: counters.bytes_out.saturating_sub(previous.bytes_out),
+            ..Traffic::default()
+        }
+    }
+}

@@ -1,0 +1,168 @@
+//! What an expectation looks at.
+//!
+//! A probe follows the events that concern it, and says whether its condition holds right now. When it has to hold is up to the checker.
+
+mod quantity;
+mod sorted_values;
+mod tips;
+mod transfers;
+mod values;
+
+pub(crate) use tips::has_caught_up;
+
+use super::node_facts::NodeFacts;
+use super::{RunFacts, Traffic};
+use crate::preset::Plan;
+use crate::preset::expectation::{Expectation, What};
+use quantity::Quantity;
+use rumormill_node::proto::{Event, NodeEvent};
+use std::time::Duration;
+use tips::{SameTip, Synced};
+use transfers::RequiredTransfers;
+use values::NamedValue;
+
+/// A run, and the nodes in it that an expectation is about.
+#[derive(Clone, Copy)]
+pub(super) struct Subject<'a> {
+    pub facts: &'a RunFacts,
+    /// Whether each node is one of them.
+    pub members: &'a [bool],
+}
+
+impl<'a> Subject<'a> {
+    pub(super) fn includes(self, node: u32) -> bool {
+        self.members.get(node as usize) == Some(&true)
+    }
+
+    fn running_member(self, node: u32) -> Option<&'a NodeFacts> {
+        if self.includes(node) { self.facts.network.running_node(node) } else { None }
+    }
+
+    fn running_members(self) -> impl Iterator<Item = u32> + Clone {
+        (0..self.members.len() as u32).filter(move |node| self.running_member(*node).is_some())
+    }
+}
+
+#[derive(Clone, Copy)]
+struct Bounds {
+    at_least: Option<f64>,
+    at_most: Option<f64>,
+}
+
+impl Bounds {
+    const fn of(expectation: &Expectation) -> Self {
+        Self { at_least: expectation.at_least, at_most: expectation.at_most }
+    }
+
+    fn contain(self, value: f64) -> bool {
+        self.at_least.is_none_or(|least| value >= least) && self.at_most.is_none_or(|most| value <= most)
+    }
+}
+
+pub(super) enum Probe {
+    SameTip(SameTip),
+    Synced(Synced),
+    TransfersMined(RequiredTransfers),
+    Value(NamedValue),
+    Quantity(Quantity),
+}
+
+impl Probe {
+    pub(super) fn new(expectation: &Expectation, plan: &Plan) -> Self {
+        match &expectation.what {
+            What::SameTip => Self::SameTip(SameTip::new(plan)),
+            What::Synced => Self::Synced(Synced::default()),
+            What::TransactionsMined => Self::TransfersMined(RequiredTransfers::new(expectation.by, plan)),
+            What::SameValue { name } | What::Value { name } => Self::Value(NamedValue::new(name, expectation)),
+            _ => Self::Quantity(Quantity::new(expectation)),
+        }
+    }
+
+    /// Processes an event that reported `traffic`. Returns whether the result may have changed.
+    pub(super) fn on_event(&mut self, event: &NodeEvent, traffic: Traffic, subject: Subject<'_>) -> bool {
+        let is_affected = match (&mut *self, &event.event) {
+            (Self::Quantity(quantity), _) => quantity.on_event(event, traffic, subject),
+            (Self::Value(value), Event::Value { name, .. }) => subject.includes(event.node) && value.name == *name,
+            (Self::TransfersMined(_), Event::TransactionAccepted { from: None, .. } | Event::TipChanged { .. }) => true,
+            _ => false,
+        };
+        let has_node_changed = changes_node(&event.event) && self.on_node_changed(event.node, subject);
+        is_affected || has_node_changed
+    }
+
+    /// Looks at a node again. Returns whether the result may have changed.
+    pub(super) fn on_node_changed(&mut self, node: u32, subject: Subject<'_>) -> bool {
+        match self {
+            Self::SameTip(tips) => tips.on_node_changed(node, subject),
+            Self::Synced(synced) => synced.on_node_changed(node, subject),
+            // It may have taken the main chain with it.
+            Self::TransfersMined(_) => subject.facts.network.running_node(node).is_none(),
+            Self::Value(_) => true,
+            Self::Quantity(quantity) => quantity.on_node_changed(node, subject),
+        }
+    }
+
+    /// Time passes from `now` to `then` without events.
+    pub(super) fn advance(&mut self, now: Duration, then: Duration, facts: &RunFacts) {
+        if let Self::TransfersMined(required) = self {
+            required.advance(now, then, facts);
+        }
+    }
+
+    pub(super) fn end_warm_up(&mut self) {
+        if let Self::Quantity(quantity) = self {
+            quantity.end_warm_up();
+        }
+    }
+
+    pub(super) fn holds(&self, subject: Subject<'_>) -> bool {
+        match self {
+            Self::SameTip(tips) => tips.holds(subject.facts),
+            Self::Synced(synced) => synced.holds(subject.facts),
+            Self::TransfersMined(required) => required.holds(subject.facts),
+            Self::Value(value) => value.holds(subject),
+            Self::Quantity(quantity) => quantity.holds(subject),
+        }
+    }
+
+    /// Whether there is nothing to judge: no node runs, none has set the value, or nothing was there to measure.
+    pub(super) fn is_empty(&self, subject: Subject<'_>) -> bool {
+        match self {
+            Self::SameTip(_) | Self::Synced(_) => subject.running_members().next().is_none(),
+            Self::TransfersMined(_) => false,
+            Self::Value(value) => value.is_empty(subject),
+            Self::Quantity(quantity) => quantity.is_empty(subject),
+        }
+    }
+
+    /// Whether it is about a value of a protocol that a running node has never set, or that no node has.
+    pub(super) fn lacks_value(&self, subject: Subject<'_>) -> bool {
+        matches!(self, Self::Value(value) if value.is_lacking(subject))
+    }
+
+    /// Whether it needs nodes to agree that cannot reach each other.
+    pub(super) fn is_partitioned(&self, facts: &RunFacts) -> bool {
+        matches!(self, Self::SameTip(tips) if tips.partitions(facts) > 1)
+    }
+
+    /// Whether it holds for good once it does.
+    pub(super) fn is_irreversible(&self) -> bool {
+        matches!(self, Self::Quantity(quantity) if quantity.is_irreversible())
+    }
+
+    /// What it sees now, as text.
+    pub(super) fn describe(&self, subject: Subject<'_>) -> String {
+        match self {
+            Self::SameTip(tips) => tips.describe(subject.facts),
+            Self::Synced(synced) => synced.describe(subject.facts),
+            Self::TransfersMined(required) => required.describe(subject.facts),
+            Self::Value(value) => value.describe(subject),
+            Self::Quantity(quantity) => quantity.describe(subject),
+        }
+    }
+}
+
+const fn changes_node(event: &Event) -> bool {
+    use Event::{Disconnected, NewPeer, Started, Stopped, Sync, TipChanged};
+    matches!(event, Started { .. } | Stopped | TipChanged { .. } | Sync { .. } | NewPeer { .. } | Disconnected { .. })
+}

@@ -1,0 +1,198 @@
+//! The probe of a number that has to be within bounds.
+
+use super::sorted_values::SortedValues;
+use super::{Bounds, Subject};
+use crate::catalogue::{Measure, Value};
+use crate::measure::{Scope, Traffic};
+use crate::preset::expectation::{Expectation, What, format_measured};
+use crate::values::units::Unit;
+use rumormill_node::chain::NodeId;
+use rumormill_node::link::MILLION;
+use rumormill_node::proto::{Event, NodeEvent};
+
+/// Where the number comes from.
+enum Source {
+    /// A measure that the facts of the run are enough for.
+    Run(Measure),
+    /// A share of the blocks, which changes with the main chain.
+    BlockShare(Measure),
+    /// A measure of the members' traffic.
+    Traffic(Measure, Traffic),
+    /// A measure of each running member.
+    EachNode(Measure, SortedValues<u32, u64>),
+    /// In hundredths, by observer and member.
+    Reputations(SortedValues<(u32, NodeId), i64>),
+    DeepestReorg(u64),
+    /// The bans of members.
+    Banned(u64),
+    /// The members' events of one kind.
+    Events {
+        kind: String,
+        count: u64,
+    },
+}
+
+impl Source {
+    fn new(what: &What) -> Self {
+        match (what, what.measure()) {
+            (What::ReorgDepth, _) => Self::DeepestReorg(0),
+            (What::MainChainShare | What::StaleRate, Some(measure)) => Self::BlockShare(measure),
+            (_, Some(measure)) if what.is_per_node() => Self::EachNode(measure, SortedValues::default()),
+            (_, Some(measure)) if what.counts_traffic() => Self::Traffic(measure, Traffic::default()),
+            (_, Some(measure)) => Self::Run(measure),
+            (What::Bans, None) => Self::Events { kind: "banned".to_owned(), count: 0 },
+            (What::BansOf, None) => Self::Banned(0),
+            (What::Events { kind }, None) => Self::Events { kind: kind.clone(), count: 0 },
+            (_, None) => Self::Reputations(SortedValues::default()),
+        }
+    }
+
+    const fn counts_events(&self) -> bool {
+        matches!(self, Self::Banned(_) | Self::Events { .. } | Self::Run(Measure::Successes))
+    }
+
+    /// The lowest and the highest value, in the unit of the bounds. They are equal where there is only one.
+    fn range(&self, subject: Subject<'_>) -> Option<(f64, f64)> {
+        let scope = Scope { members: Some(subject.members), ..Scope::new(subject.facts) };
+        let value = match self {
+            Self::EachNode(_, values) => {
+                let (lowest, highest) = values.range()?;
+                return Some((lowest as f64, highest as f64));
+            }
+            Self::Reputations(values) => {
+                let (lowest, highest) = values.range()?;
+                return Some((lowest as f64 / 100.0, highest as f64 / 100.0));
+            }
+            Self::Run(measure) | Self::BlockShare(measure) => scope.value(*measure)?,
+            Self::Traffic(measure, traffic) => Scope { traffic: *traffic, ..scope }.value(*measure)?,
+            Self::DeepestReorg(count) | Self::Banned(count) | Self::Events { count, .. } => Value::Count(*count),
+        };
+
+        let number = match value {
+            Value::Time(time) => time.as_secs_f64(),
+            Value::Share(share) => share * f64::from(MILLION),
+            value => value.real(),
+        };
+        Some((number, number))
+    }
+}
+
+pub(in crate::measure) struct Quantity {
+    what: What,
+    source: Source,
+    bounds: Bounds,
+}
+
+impl Quantity {
+    pub(super) fn new(expectation: &Expectation) -> Self {
+        Self { what: expectation.what.clone(), source: Source::new(&expectation.what), bounds: Bounds::of(expectation) }
+    }
+
+    pub(super) fn on_event(
+        &mut self,
+        &NodeEvent { node, ref event, .. }: &NodeEvent,
+        traffic: Traffic,
+        subject: Subject<'_>,
+    ) -> bool {
+        let is_member = subject.includes(node);
+        match (&mut self.source, event) {
+            (Source::Run(measure), _) => return affects(event, *measure),
+            // A new block would count as stale until its miner has reported it as its tip.
+            (Source::BlockShare(_), Event::TipChanged { .. }) => {}
+            (Source::Traffic(_, total), _) if is_member && traffic != Traffic::default() => total.add(traffic),
+            (Source::Reputations(values), Event::Reputation { peer, value, .. }) if judges_member(node, peer, subject) => {
+                return values.set((node, *peer), Some((*value).into()));
+            }
+            (Source::Reputations(values), Event::NewPeer { peer, .. }) if judges_member(node, peer, subject) => {
+                let value = values.values.get(&(node, *peer)).copied().unwrap_or_default();
+                return values.set((node, *peer), Some(value));
+            }
+            (Source::DeepestReorg(deepest), Event::Reorg { depth, .. }) if is_member => *deepest = (*deepest).max(*depth),
+            (Source::Banned(count), Event::Banned { peer, .. }) if judges_member(node, peer, subject) => *count += 1,
+            (Source::Events { kind, count }, _) if is_member && event.name() == kind => *count += 1,
+            _ => return false,
+        }
+        true
+    }
+
+    pub(super) fn on_node_changed(&mut self, node: u32, subject: Subject<'_>) -> bool {
+        match &mut self.source {
+            Source::EachNode(measure, values) if subject.includes(node) => {
+                values.set(node, Scope::new(subject.facts).with_selected(node).whole(*measure))
+            }
+            // It may have taken the main chain with it.
+            Source::BlockShare(_) => subject.facts.network.running_node(node).is_none(),
+            _ => false,
+        }
+    }
+
+    pub(super) fn end_warm_up(&mut self) {
+        if self.what.has_warm_up() {
+            self.source = Source::new(&self.what);
+        }
+    }
+
+    pub(super) fn holds(&self, subject: Subject<'_>) -> bool {
+        match self.source.range(subject) {
+            Some((lowest, highest)) => self.bounds.contain(lowest) && self.bounds.contain(highest),
+            None => self.bounds.at_least.is_none() && self.bounds.at_most.is_none(),
+        }
+    }
+
+    pub(super) fn is_empty(&self, subject: Subject<'_>) -> bool {
+        self.source.range(subject).is_none()
+    }
+
+    pub(super) const fn is_irreversible(&self) -> bool {
+        let only_rises = self.source.counts_events() || matches!(self.source, Source::DeepestReorg(_));
+        only_rises && self.bounds.at_most.is_none()
+    }
+
+    /// Whether it limits a number of events, which grows with the duration of the run.
+    pub(in crate::measure) fn limits_count(&self) -> bool {
+        self.source.counts_events() && self.bounds.at_most.is_some_and(|most| most > 0.0)
+    }
+
+    /// Whether it is a share of the blocks, which varies by chance if there are few.
+    pub(in crate::measure) const fn is_share_of_blocks(&self) -> bool {
+        matches!(self.source, Source::BlockShare(_))
+    }
+
+    /// Whether more time could bring it within its bounds: a count is too low, or nothing was measured yet.
+    pub(in crate::measure) fn may_still_hold(&self, subject: Subject<'_>) -> bool {
+        let Some((_, highest)) = self.source.range(subject) else { return true };
+        self.what.unit() == Some(Unit::Count) && self.bounds.at_most.is_none_or(|most| highest <= most)
+    }
+
+    pub(super) fn describe(&self, subject: Subject<'_>) -> String {
+        let text = match self.source.range(subject) {
+            Some((lowest, highest)) if lowest == highest => format_measured(&self.what, lowest),
+            Some((lowest, highest)) => {
+                format!("{} to {}", format_measured(&self.what, lowest), format_measured(&self.what, highest))
+            }
+            None => "nothing measured".to_owned(),
+        };
+
+        let (items, noun) = match self.source {
+            Source::Run(Measure::BlockP50 | Measure::BlockP95) => (&subject.facts.blocks, "blocks"),
+            Source::Run(Measure::PaymentP50 | Measure::PaymentP95) => (&subject.facts.transactions, "transactions"),
+            _ => return text,
+        };
+        format!("{text} (median of {} {noun})", items.timed())
+    }
+}
+
+/// Whether an event can change a measure of the whole run.
+const fn affects(event: &Event, measure: Measure) -> bool {
+    match measure {
+        Measure::BlockP50 | Measure::BlockP95 => matches!(event, Event::BlockMined { .. } | Event::BlockReceived { .. }),
+        Measure::PaymentP50 | Measure::PaymentP95 => matches!(event, Event::TransactionAccepted { .. }),
+        Measure::Successes | Measure::HighFeeWait | Measure::LowFeeWait => matches!(event, Event::Payment { .. }),
+        _ => false,
+    }
+}
+
+/// Bans and reputations of members count only if they come from honest nodes.
+fn judges_member(node: u32, peer: &NodeId, subject: Subject<'_>) -> bool {
+    subject.facts.network.is_honest(node) && subject.facts.index(peer).is_some_and(|peer| subject.includes(peer))
+}

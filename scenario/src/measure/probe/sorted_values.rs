@@ -1,0 +1,29 @@
+//! A map that knows its lowest and its highest value.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+/// Values by their keys, and in order, so that finding the lowest and the highest takes no time in large networks.
+#[derive(Default)]
+pub(super) struct SortedValues<K, V> {
+    pub(super) values: BTreeMap<K, V>,
+    sorted: BTreeSet<(V, K)>,
+}
+
+impl<K: Copy + Ord, V: Copy + Ord> SortedValues<K, V> {
+    /// Sets or removes a value. Returns whether that changed anything.
+    pub(super) fn set(&mut self, key: K, value: Option<V>) -> bool {
+        let previous = match value {
+            Some(value) => self.values.insert(key, value),
+            None => self.values.remove(&key),
+        };
+        if let Some(previous) = previous {
+            self.sorted.remove(&(previous, key));
+        }
+        self.sorted.extend(value.map(|value| (value, key)));
+        previous != value
+    }
+
+    pub(super) fn range(&self) -> Option<(V, V)> {
+        Some((self.sorted.first()?.0, self.sorted.last()?.0))
+    }
+}

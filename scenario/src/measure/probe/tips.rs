@@ -1,0 +1,89 @@
+//! Probes of the nodes' tips: whether they are the same, and whether they are recent.
+
+use super::Subject;
+use super::sorted_values::SortedValues;
+use crate::measure::{RunFacts, TipStatus};
+use crate::preset::Plan;
+use rumormill_node::chain::BlockId;
+use rumormill_node::proto::SyncPhase;
+use rumormill_node::small_set::SmallSet;
+
+/// Blocks that may be on their way to a node that is synchronized.
+const NEWEST_BLOCKS: u64 = 3;
+
+pub(in crate::measure) struct SameTip {
+    /// Tip and height of each running member.
+    tips: SortedValues<u32, (BlockId, u64)>,
+    /// All nodes start with the same tip, so where they mine, agreement takes a block.
+    min_growth: u64,
+}
+
+impl SameTip {
+    pub(super) fn new(plan: &Plan) -> Self {
+        Self { tips: SortedValues::default(), min_growth: plan.mines.into() }
+    }
+
+    pub(super) fn on_node_changed(&mut self, index: u32, subject: Subject<'_>) -> bool {
+        self.tips.set(index, subject.running_member(index).map(|node| (node.tip, node.height)))
+    }
+
+    pub(super) fn holds(&self, facts: &RunFacts) -> bool {
+        let min_height = facts.block_history.preloaded_height + self.min_growth;
+        let is_same = self.tips.range().is_some_and(|(first, last)| first == last && first.1 >= min_height);
+        // Nodes that cannot reach each other have the same tip only until one of them finds a block.
+        is_same && self.partitions(facts) == 1
+    }
+
+    /// In how many groups that cannot reach each other the nodes with a tip are.
+    pub(super) fn partitions(&self, facts: &RunFacts) -> usize {
+        self.tips.values.keys().filter_map(|node| facts.network.groups.get(*node as usize)).collect::<SmallSet<_>>().len()
+    }
+
+    pub(super) fn describe(&self, facts: &RunFacts) -> String {
+        let groups = TipStatus::new(self.tips.values.iter().map(|(node, tip)| (*node, Some(*tip)))).groups;
+        let all = self.tips.values.len();
+        let partitions = self.partitions(facts);
+        match groups.as_slice() {
+            [] => "no node runs".to_owned(),
+            [(_, height, _)] if partitions > 1 => {
+                format!("one tip, block {height}, on {all} nodes in {partitions} partitions")
+            }
+            [(_, height, _)] => format!("one tip, block {height}, on {all} nodes"),
+            [(.., most), ..] => format!("{} tips, {} of {all} nodes agree", groups.len(), most.len()),
+        }
+    }
+}
+
+#[derive(Default)]
+pub(in crate::measure) struct Synced {
+    /// The height of each running member; `None` if it doesn't consider itself synchronized.
+    heights: SortedValues<u32, Option<u64>>,
+}
+
+impl Synced {
+    pub(super) fn on_node_changed(&mut self, index: u32, subject: Subject<'_>) -> bool {
+        let height = subject.running_member(index).map(|node| (node.phase == SyncPhase::Synced).then_some(node.height));
+        self.heights.set(index, height)
+    }
+
+    pub(super) fn holds(&self, facts: &RunFacts) -> bool {
+        let Some((Some(lowest), _)) = self.heights.range() else { return false };
+        has_caught_up(lowest, facts.network.common_height())
+    }
+
+    pub(super) fn describe(&self, facts: &RunFacts) -> String {
+        let all = self.heights.values.len();
+        let best = facts.network.common_height();
+        match self.heights.values.values().flatten().filter(|height| has_caught_up(**height, best)).count() {
+            _ if all == 0 => "no node runs".to_owned(),
+            count if all == count => format!("all {all} synced"),
+            count => format!("{count} of {all} synced"),
+        }
+    }
+}
+
+/// Whether a node has the blocks of the others, except for the newest ones. What a node says may be out of date: it does not know what
+/// its peers cannot tell it.
+pub(crate) fn has_caught_up(height: u64, best: u64) -> bool {
+    height.saturating_add(NEWEST_BLOCKS) >= best
+}

@@ -1,0 +1,66 @@
+//! The probe of a value that a custom protocol sets on each node.
+
+use super::{Bounds, Subject};
+use crate::measure::ValueTotals;
+use crate::preset::expectation::{Expectation, What};
+use rumormill_node::proto::ProtocolValue;
+
+enum Requirement {
+    Same,
+    Within(Bounds),
+}
+
+pub(in crate::measure) struct NamedValue {
+    pub(super) name: String,
+    requirement: Requirement,
+    /// A node that has just started has no value yet, which is no violation where every moment counts. [`Self::is_lacking`] finds one
+    /// that never gets it.
+    allows_unset: bool,
+}
+
+impl NamedValue {
+    pub(super) fn new(name: &str, expectation: &Expectation) -> Self {
+        let requirement = match expectation.what {
+            What::SameValue { .. } => Requirement::Same,
+            _ => Requirement::Within(Bounds::of(expectation)),
+        };
+        Self { name: name.to_owned(), requirement, allows_unset: expectation.from.is_some() }
+    }
+
+    /// The value on each running member; `None` where it is not set.
+    fn values<'a>(&'a self, subject: Subject<'a>) -> impl Iterator<Item = Option<&'a ProtocolValue>> + Clone {
+        subject.running_members().map(move |node| subject.facts.values.get(node, &self.name))
+    }
+
+    pub(super) fn holds(&self, subject: Subject<'_>) -> bool {
+        let mut values = self.values(subject).filter(|value| value.is_some() || !self.allows_unset).peekable();
+        let Some(&first) = values.peek() else { return self.allows_unset };
+        values.all(|value| match self.requirement {
+            Requirement::Same => value.is_some() && value == first,
+            Requirement::Within(bounds) => value.and_then(ProtocolValue::number).is_some_and(|number| bounds.contain(number)),
+        })
+    }
+
+    pub(super) fn is_empty(&self, subject: Subject<'_>) -> bool {
+        self.values(subject).flatten().next().is_none()
+    }
+
+    pub(super) fn is_lacking(&self, subject: Subject<'_>) -> bool {
+        subject.facts.values.setters(&self.name).is_none_or(|has_set| !subject.running_members().all(has_set))
+    }
+
+    pub(super) fn describe(&self, subject: Subject<'_>) -> String {
+        let all = self.values(subject).count();
+        let totals = ValueTotals::of(self.values(subject).flatten());
+        let Some(first) = self.values(subject).flatten().next() else {
+            return "no protocol has set it".to_owned();
+        };
+
+        let values = match totals.min.zip(totals.max).map(|(min, max)| [min, max].map(ProtocolValue::from)) {
+            _ if totals.distinct == 1 => subject.facts.format_value(first),
+            Some([min, max]) => format!("{min} to {max}"),
+            None => format!("{} different ones", totals.distinct),
+        };
+        if totals.nodes == all { values } else { format!("{values}, and not set on {} of {all} nodes", all - totals.nodes) }
+    }
+}
