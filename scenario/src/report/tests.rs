@@ -3,7 +3,7 @@ use crate::measure::{ExpectationChecker, TipStatus};
 use crate::preset::{EngineKind, Fault, Plan};
 use crate::run::tests::{SMALL, simulate};
 use crate::run::{NodeFactory, RunResult, RunSettings, Scenario, SimulationBackend};
-use crate::state::model::{ExpectationLine, Verdict};
+use crate::state::model::{ExpectationLine, UserCommand, Verdict};
 use crate::values::Speed;
 use rumormill_node::chain::{BlockId, Hash256};
 use rumormill_node::proto::Time;
