@@ -9,16 +9,22 @@ use super::{Frame, FrameReader, Message, Priority, WireError, decode};
 /// What the next bytes of a stream have turned out to be.
 #[derive(Debug, PartialEq)]
 #[non_exhaustive]
+#[allow(clippy::large_enum_variant, reason = "nearly all are messages, and a box would cost each an allocation")]
 pub enum Decoded {
+    /// A whole message, which may have come in chunks.
     Message(Message),
-    /// A frame of this size with an unknown code, or with a large block that wasn't requested.
+    /// A frame with an unknown code, or with a large block that wasn't requested.
     Skipped {
+        /// The message code in its header.
         code: u8,
+        /// Its size, including the header.
         bytes: usize,
     },
     /// A part of a chunked frame that has more to come.
     Part {
+        /// Identifies the frame, since each priority has only one at a time.
         priority: Priority,
+        /// Whether the frame begins with this part.
         is_first: bool,
     },
     /// The input has run out.
