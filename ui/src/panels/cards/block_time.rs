@@ -10,8 +10,8 @@ const MIN_INTERVALS: u32 = 4;
 /// After this many mean intervals without a block, the mean no longer holds. By chance, one block in 400 takes that long.
 const OVERDUE: u32 = 6;
 
-/// Follows the blocks that all nodes have, and then a `branch`. Those from before a break in mining don't count. `None` if too few
-/// are left, or if the chain has halted.
+/// Follows the blocks that all nodes have, and then a `branch`, or else the first one. Those from before a break in mining don't
+/// count. `None` if too few are left, or if the chain has halted.
 pub(super) fn block_time(snapshot: &Snapshot, branch: Option<u8>) -> Option<Duration> {
     let now = snapshot.clock.elapsed;
     let mining_time = mining_time(snapshot)?;
@@ -32,7 +32,7 @@ pub(super) fn block_time(snapshot: &Snapshot, branch: Option<u8>) -> Option<Dura
 fn is_followed(block: &ChainBlock, branch: Option<u8>) -> bool {
     match block.place {
         BlockPlace::Shared => true,
-        BlockPlace::Branch(number) => Some(number) == branch,
+        BlockPlace::Branch(number) => number == branch.unwrap_or(0),
         BlockPlace::Stale => false,
     }
 }
@@ -110,5 +110,6 @@ mod tests {
         }
         assert_eq!(block_time(&snapshot, Some(0)), Some(5 * SECOND));
         assert_eq!(block_time(&snapshot, Some(1)), Some(6 * SECOND));
+        assert_eq!(block_time(&snapshot, None), Some(5 * SECOND), "for a node that is down or behind the fork");
     }
 }
