@@ -39,6 +39,7 @@ const CUT_OFF: &str = r#"
 title = "A strong miner is cut off"
 about = "Its branch never reaches the others."
 engine = "simulation"
+seed = 1
 duration = "130s"
 topology = { kind = "mesh" }
 

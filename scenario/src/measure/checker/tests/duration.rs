@@ -58,7 +58,7 @@ fn shortened_run_has_too_few_blocks_to_judge_a_share() {
                 },
             );
         }
-        run.end(at)
+        run.tip(S, 0, 1, 1).tip(S, 1, 2, 1).end(at)
     };
     assert_eq!(end(100_000.0, 30 * S), (Verdict::Pending, "50%: too few blocks to decide".into()));
     assert_eq!(end(100_000.0, 60 * S), (Verdict::Missed, "50%".into()));
