@@ -62,13 +62,13 @@ pub(crate) fn run(settings: &ClusterSettings<'_>, preset: &Preset, shutdown: &Sh
     let result = cluster.serve(&plan, &site, shutdown);
 
     let server = cluster.stop(&plan, &site);
-    if settings.protocols.has_failed_to_start() {
-        site.abandon();
-    }
-
     let exit_code = verdict::report(settings, &plan, &result, shutdown);
+
     if let Some(server) = server {
         server.withdraw();
+    }
+    if settings.protocols.has_failed_to_start() {
+        site.abandon();
     }
     exit_code
 }
