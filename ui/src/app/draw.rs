@@ -57,6 +57,7 @@ impl App {
             selection: None,
             last_frame: DrawnFrame::default(),
             spotlight: stage.map(ShownStage::spotlight).unwrap_or_default(),
+            poster: stage.map(ShownStage::poster),
             buf,
         };
         if ctx.snapshot.nodes.is_empty() {

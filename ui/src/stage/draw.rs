@@ -8,6 +8,7 @@ use crate::keys::InputMode;
 use crate::panels::footer::{self, Offer};
 use crate::state::location::Overlay;
 use crate::state::pacing::Pacing;
+use crate::state::poster::Poster;
 use crate::state::spotlight::Spotlight;
 use crate::state::{RenderContext, UiState};
 use crate::view_id::ViewId;
@@ -77,6 +78,10 @@ impl<'a> ShownStage<'a> {
     /// A note's values are those of its moment, so the picture has them only while it stands still.
     pub(crate) fn spotlight(self) -> Spotlight<'a> {
         if self.pacing.is_waiting { Spotlight::new(&self.stage.mentions) } else { Spotlight::default() }
+    }
+
+    pub(crate) fn poster(self) -> Poster<'a> {
+        Poster { subject: self.stage.subject, sides: &self.stage.sides }
     }
 
     pub(crate) fn draw_title(self, ctx: &mut RenderContext<'_>, line: Rect) {

@@ -8,6 +8,7 @@ pub(crate) mod location;
 mod networks;
 pub(crate) mod pacing;
 pub(crate) mod peer_rows;
+pub(crate) mod poster;
 mod room;
 pub(crate) mod spotlight;
 pub(crate) mod spread;
@@ -28,6 +29,7 @@ use listening::Listening;
 use location::{Location, Screen, Visit};
 use networks::Networks;
 use peer_rows::PeerRow;
+use poster::Poster;
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 use ratatui::style::Style;
@@ -366,6 +368,8 @@ pub(crate) struct RenderContext<'a> {
     /// The frame of the panel that is being drawn.
     pub last_frame: DrawnFrame,
     pub spotlight: Spotlight<'a>,
+    /// `None` in the views.
+    pub poster: Option<Poster<'a>>,
     pub buf: &'a mut Buffer,
 }
 

@@ -111,7 +111,7 @@ fn peers(node: &Node) -> String {
 
 /// The node that the story has selected, if the note says how many peers it has.
 pub(crate) fn node_with_named_peers<'a>(ctx: &RenderContext<'a>) -> Option<&'a Node> {
-    let node = ctx.snapshot.node(ctx.ui.stage()?.subject.unwrap_or(0))?;
+    let node = ctx.snapshot.node(ctx.poster?.subject.unwrap_or(0))?;
     ctx.spotlight.names(&Subject::Value(peers(node))).then_some(node)
 }
 

@@ -36,8 +36,8 @@ pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, lines: Lines, metric
         routes.push((route, kind));
     }
     links::draw(ctx, drawing, &routes);
-    // On a stage, a divider would look like a partition even after it has healed.
-    if has_cuts || ctx.ui.stage().is_none() {
+    // On a poster, a divider would look like a partition even after it has healed.
+    if has_cuts || ctx.poster.is_none() {
         draw_dividers(ctx, drawing, &dividers, has_cuts);
     }
     draw_labels(ctx, drawing, &chosen.drawn, &places, &router);
@@ -64,14 +64,14 @@ fn note(ctx: &RenderContext<'_>, lines: Lines, metric: Metric, colors: Option<&C
     }
 }
 
-/// On a stage, nodes are cards if all of them have room for one. Otherwise they have their names, or else only its subjects do.
+/// On a poster, nodes are cards if all of them have room for one. Otherwise they have their names, or else only its subjects do.
 fn place(ctx: &RenderContext<'_>, area: Rect) -> Places {
-    let is_on_stage = ctx.ui.stage().is_some();
+    let is_poster = ctx.poster.is_some();
     let longest = area.width / 4;
 
-    if !is_on_stage || picture::points(ctx) <= Layout::MAX_NODES {
+    if !is_poster || picture::points(ctx) <= Layout::MAX_NODES {
         let names = name_columns(ctx, Naming::All, longest);
-        if is_on_stage {
+        if is_poster {
             let mut cards = place_with(ctx, area.inner(CARD_MARGIN), &names);
             if cards.grow_into_cards() {
                 return cards;
@@ -86,13 +86,13 @@ fn place(ctx: &RenderContext<'_>, area: Rect) -> Places {
     place_with(ctx, area, &name_columns(ctx, Naming::Subjects, longest))
 }
 
-/// Parts that aren't connected are drawn apart. A stage keeps the sides of its story apart even while they are connected.
+/// Parts that aren't connected are drawn apart. A poster keeps its sides apart even while they are connected.
 fn place_with(ctx: &RenderContext<'_>, area: Rect, names: &[u16]) -> Places {
     let points = picture::points(ctx);
     let parts = &ctx.ui.summary.sides;
-    match ctx.ui.stage() {
-        Some(stage) if parts.is_empty() => {
-            Places { dividers: Vec::new(), ..Places::new(ctx.snapshot, points, &stage.sides, area, names) }
+    match ctx.poster {
+        Some(poster) if parts.is_empty() => {
+            Places { dividers: Vec::new(), ..Places::new(ctx.snapshot, points, poster.sides, area, names) }
         }
         _ => Places::new(ctx.snapshot, points, parts, area, names),
     }
@@ -108,7 +108,7 @@ enum Naming {
 
 /// The columns for the name of each node and external peer. Only the names in a note may be longer than `longest`.
 fn name_columns(ctx: &RenderContext<'_>, naming: Naming, longest: u16) -> Vec<u16> {
-    let selected = ctx.ui.stage().and_then(|stage| stage.subject);
+    let selected = ctx.poster.and_then(|poster| poster.subject);
     let mut columns = Vec::new();
     for node in &ctx.snapshot.nodes {
         columns.push(if ctx.spotlight.names(&Subject::Node(node.index)) {

@@ -69,7 +69,7 @@ impl Kind {
             // During a fork, the few colors of a terminal are for the branches.
             Self::Slow | Self::Normal if ctx.ui.summary.has_fork && !ctx.theme.has_palette => ctx.theme.border,
             // A projector washes out gray lines.
-            Self::Slow | Self::Normal if ctx.ui.stage().is_some() && ctx.theme.has_palette && !ctx.ui.summary.has_fork => {
+            Self::Slow | Self::Normal if ctx.poster.is_some() && ctx.theme.has_palette && !ctx.ui.summary.has_fork => {
                 ctx.theme.accent
             }
             Self::Slow | Self::Normal => ctx.theme.link,
@@ -182,7 +182,7 @@ pub(super) fn existing<'a>(ctx: &RenderContext<'a>) -> Vec<(&'a Link, (usize, us
     for link in &snapshot.links {
         // Its peer notices a moment later that a node has stopped, but a slide may show that very moment.
         let has_ended = nodes(link).any(|node| snapshot.node(node).is_some_and(|node| !node.is_running()));
-        if has_ended && ctx.ui.stage().is_some() {
+        if has_ended && ctx.poster.is_some() {
             continue;
         }
 

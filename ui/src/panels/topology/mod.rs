@@ -1,4 +1,6 @@
 //! The network as a picture: its nodes, their links, and the copies of a block on their way. `picture` decides which one fits.
+//!
+//! As a [`Poster`](crate::state::poster::Poster), it gives up details for larger shapes.
 
 pub(crate) mod counts;
 mod graph;
@@ -35,7 +37,7 @@ const OTHER_ROWS: u16 = 4;
 const OTHER_COLUMNS: u16 = 3;
 
 /// The network, and what is shown about its links or nodes.
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub(crate) struct Topology {
     /// How often the user has asked for the next one. The values of protocols come first, then [`Metric::VARIANTS`] or
     /// [`CellContent::VARIANTS`].

@@ -4,7 +4,7 @@
 //! |---|---|
 //! | has groups, and no split runs through one of them | Boxes, with one line for all links between two of them |
 //! | is dense, and its table of nodes is beside it | A matrix |
-//! | has too many nodes for lines | On a stage the paths of a block, and otherwise a cell for each node |
+//! | has too many nodes for lines | On a poster the paths of a block, and otherwise a cell for each node |
 //! | any other | A graph, with all links if it is sparse |
 //!
 //! Each picture says how many links it leaves out.
@@ -20,7 +20,7 @@ use rumormill_scenario::state::model::{Layout, Snapshot};
 const MAX_RING: usize = 80;
 /// Nodes and external peers that can be added without moving the others.
 const ADDED_NODES: usize = 12;
-/// A stage has no table for a matrix, so it draws all links of a dense network. More than these would hide its nodes.
+/// A poster has no table for a matrix, so it draws all links of a dense network. More than these would hide its nodes.
 const BRIGHT_LINKS: usize = 40;
 /// The smallest area in which links can be followed.
 const MIN_DRAWING: (u16, u16) = (12, 4);
@@ -46,7 +46,7 @@ impl Picture {
     /// `inside` is the area within the frame.
     pub(super) fn choose(ctx: &RenderContext<'_>, inside: Rect, setting: Setting) -> Self {
         let is_dense = ctx.ui.density.is_dense();
-        let is_on_stage = ctx.ui.stage().is_some();
+        let is_poster = ctx.poster.is_some();
 
         if setting != Setting::WithLabels && has_whole_groups(ctx) {
             if let Some(boxes) = Boxes::fit(ctx, inside) {
@@ -56,7 +56,7 @@ impl Picture {
             return Self::Matrix;
         }
 
-        match (has_room_for_lines(ctx, inside), is_on_stage) {
+        match (has_room_for_lines(ctx, inside), is_poster) {
             (false, true) if ctx.snapshot.nodes.len() > Layout::MAX_NODES => Self::Paths,
             (false, _) => Self::Cells,
             (true, _) if !is_dense => Self::Graph(Lines::All),
@@ -69,8 +69,8 @@ impl Picture {
 
 fn has_whole_groups(ctx: &RenderContext<'_>) -> bool {
     let snapshot = ctx.snapshot;
-    // On a stage, a box fills its slot, which would leave each node alone in a large box of its own name.
-    if ctx.ui.stage().is_some() && snapshot.nodes.iter().all(|node| node.group.as_ref() == Some(&node.name)) {
+    // On a poster, a box fills its slot, which would leave each node alone in a large box of its own name.
+    if ctx.poster.is_some() && snapshot.nodes.iter().all(|node| node.group.as_ref() == Some(&node.name)) {
         return false;
     }
 
@@ -92,14 +92,14 @@ fn has_room_for_lines(ctx: &RenderContext<'_>, inside: Rect) -> bool {
         return false;
     }
 
-    // A stage draws the links of a dense ring faintly.
-    let is_too_dense = ctx.ui.density.is_dense() && ctx.ui.stage().is_none();
+    // A poster draws the links of a dense ring faintly.
+    let is_too_dense = ctx.ui.density.is_dense() && ctx.poster.is_none();
     if points > Layout::MAX_NODES && (is_too_dense || has_groups(snapshot) || snapshot.nodes.len() > MAX_RING) {
         return false;
     }
 
-    // Each side of an ellipse has room for one name in a row. A stage is about the shape, and does without names.
-    !snapshot.layout.is_empty() || ctx.ui.stage().is_some() || points <= usize::from(inside.height - 1) * 2
+    // Each side of an ellipse has room for one name in a row. A poster is about the shape, and does without names.
+    !snapshot.layout.is_empty() || ctx.poster.is_some() || points <= usize::from(inside.height - 1) * 2
 }
 
 fn has_groups(snapshot: &Snapshot) -> bool {

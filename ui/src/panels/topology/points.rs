@@ -63,12 +63,12 @@ fn has_cursor(ctx: &RenderContext<'_>, node: &Node) -> bool {
         return false;
     }
 
-    let Some(stage) = ctx.ui.stage() else { return true };
-    if stage.subject.unwrap_or(0) != node.index {
+    let Some(poster) = ctx.poster else { return true };
+    if poster.subject.unwrap_or(0) != node.index {
         return true;
     }
     // The cursor looks like the mark of a note, so the story's own selection gives way to the nodes that a note names.
-    stage.subject.is_some() && !ctx.spotlight.subjects().any(|subject| matches!(subject, Subject::Node(_)))
+    poster.subject.is_some() && !ctx.spotlight.subjects().any(|subject| matches!(subject, Subject::Node(_)))
 }
 
 /// The cells of the symbol and the name.

@@ -1,7 +1,7 @@
 //! Gives each group a box, and each of its nodes a place in there.
 //!
 //! The boxes stand in up to three columns, in the order in which the layout of the run has the groups from left to right and from top to
-//! bottom. The gaps between them are for the lines. On a stage, a larger group has a larger box, and each box fills its slot.
+//! bottom. The gaps between them are for the lines. On a poster, a larger group has a larger box, and each box fills its slot.
 
 use super::filling::{self, Label, RING_ROWS};
 use crate::canvas::line_writer::width;
@@ -25,7 +25,7 @@ const MIN_BOX: (u16, u16) = (12, 3);
 /// A group with no more nodes has its links drawn, if its box has room for a ring.
 const SMALL_GROUP: usize = 4;
 const LONGEST_NAME: usize = 12;
-/// What a node weighs when a stage deals out its room, and what the frame and the title of a box add to its width.
+/// What a node weighs when a poster deals out its room, and what the frame and the title of a box add to its width.
 const NODE_WEIGHT: usize = 4;
 const FRAME_WEIGHT: usize = 4 * NODE_WEIGHT;
 
@@ -52,7 +52,7 @@ impl Boxes {
     /// `None` if the boxes have no room for their nodes. The last row of `inside` stays free for a legend.
     pub(in crate::panels::topology) fn fit(ctx: &RenderContext<'_>, inside: Rect) -> Option<Self> {
         let snapshot = ctx.snapshot;
-        let is_on_stage = ctx.ui.stage().is_some();
+        let is_poster = ctx.poster.is_some();
         let area = Rect { height: inside.height.saturating_sub(1), ..inside }.inner(Margin::new(1, inside.height / 20));
         let mut groups = groups(snapshot);
         if groups.len() > MAX_GROUPS {
@@ -64,9 +64,9 @@ impl Boxes {
         let mut places = vec![Place { cell: (area.x, area.y), label: Rect::ZERO }; names.len()];
         let mut group_of = vec![0; names.len()];
 
-        let slots = slots(snapshot, &groups, area, is_on_stage)?;
+        let slots = slots(snapshot, &groups, area, is_poster)?;
         for (position, (group, slot)) in groups.iter_mut().zip(slots).enumerate() {
-            let own = if is_on_stage {
+            let own = if is_poster {
                 group.fill(slot, &labels(ctx, group, &names))?
             } else {
                 // The title of a box names a group of one well enough.

@@ -80,15 +80,15 @@ impl Line {
 pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, boxes: &Boxes, colors: Option<&Colors<'_>>) {
     let inside = ctx.frame(area, "Network", &super::note(ctx, colors));
     let bundles = bundles(ctx, boxes);
-    let is_on_stage = ctx.ui.stage().is_some();
-    let (lines, left_out) = lines(boxes, &bundles, is_on_stage);
+    let is_poster = ctx.poster.is_some();
+    let (lines, left_out) = lines(boxes, &bundles, is_poster);
 
     let mut routes: Vec<(Route, Kind)> = lines.iter().map(|line| (line.route, line.kind)).collect();
-    routes.extend(routes_within(boxes, &bundles, is_on_stage));
+    routes.extend(routes_within(boxes, &bundles, is_poster));
     links::draw(ctx, boxes.area, &routes);
 
     let mut has_arrows = false;
-    if is_on_stage {
+    if is_poster {
         for line in lines.iter().filter(|line| line.is_upright()) {
             draw_solid(ctx, line);
             if let Some(dialed) = dialed_from_behind_routers(ctx.snapshot, boxes, &bundles[&line.groups]) {
@@ -137,7 +137,7 @@ fn bundles(ctx: &RenderContext<'_>, boxes: &Boxes) -> SmallMap<(usize, usize), B
         let [one, other] = [ends.0, ends.1].map(|end| boxes.group_of[end]);
         let kind = match kinds.of(link) {
             // Links between groups are often all slow, and a projector washes out their dots.
-            Kind::Slow if ctx.ui.stage().is_some() => Kind::Normal,
+            Kind::Slow if ctx.poster.is_some() => Kind::Normal,
             kind => kind,
         };
         bundles.get_or_default((one.min(other), one.max(other))).links.push((ends, kind));
@@ -146,13 +146,13 @@ fn bundles(ctx: &RenderContext<'_>, boxes: &Boxes) -> SmallMap<(usize, usize), B
 }
 
 /// Also returns the number of links for which there is no free way, or no place for a label.
-fn lines(boxes: &Boxes, bundles: &SmallMap<(usize, usize), Bundle>, is_on_stage: bool) -> (Vec<Line>, usize) {
+fn lines(boxes: &Boxes, bundles: &SmallMap<(usize, usize), Bundle>, is_poster: bool) -> (Vec<Line>, usize) {
     let mut between: Vec<_> = bundles.iter().filter(|((one, other), _)| one != other).collect();
     // A short line has the fewest places for its label.
     between.shared_sort_by_key(|((one, other), _)| distance(boxes.groups[*one].frame, boxes.groups[*other].frame));
 
     let are_many = between.len() > MAX_WORDY_LINES;
-    let allows_slants = !is_on_stage || !are_many || boxes.area.height >= ROOM_FOR_SLANTS;
+    let allows_slants = !is_poster || !are_many || boxes.area.height >= ROOM_FOR_SLANTS;
     let is_terse = are_many && allows_slants;
     let mut taken: Vec<Rect> = boxes.groups.iter().map(|group| group.frame).collect();
     let mut lines = Vec::new();
@@ -229,11 +229,11 @@ fn route(boxes: &Boxes, (one, other): (usize, usize)) -> Option<Route> {
 }
 
 /// The links of the groups that have room for lines of their own.
-fn routes_within(boxes: &Boxes, bundles: &SmallMap<(usize, usize), Bundle>, is_on_stage: bool) -> Vec<(Route, Kind)> {
+fn routes_within(boxes: &Boxes, bundles: &SmallMap<(usize, usize), Bundle>, is_poster: bool) -> Vec<(Route, Kind)> {
     let mut routes = Vec::new();
     for (_, bundle) in bundles.iter().filter(|((one, other), _)| one == other && boxes.groups[*one].is_ring) {
         // Many dotted lines can't be followed, and the border of the box says that they are punched.
-        let is_solid = is_on_stage && bundle.count(Kind::Punched) == bundle.links.len();
+        let is_solid = is_poster && bundle.count(Kind::Punched) == bundle.links.len();
         for ((from, to), kind) in &bundle.links {
             let kind = if is_solid { Kind::Normal } else { *kind };
             routes.push((Route::new(boxes.places[*from].cell, boxes.places[*to].cell, 0.0), kind));
@@ -295,11 +295,11 @@ fn is_true_of_all(ctx: &RenderContext<'_>, group: &Group, test: fn(Reachability)
     group.members.iter().all(|member| ctx.snapshot.nodes.get(*member).is_some_and(|node| test(node.reachability)))
 }
 
-/// On a stage, it also says whether all of its nodes are behind routers.
+/// On a poster, it also says whether all of its nodes are behind routers.
 fn title(ctx: &RenderContext<'_>, group: &Group, columns: usize) -> String {
     let is_hidden = is_true_of_all(ctx, group, |known| known.is_behind_router());
     let long = format!(" {}, behind NAT ", group.name);
-    if is_hidden && ctx.ui.stage().is_some() && width(&long) <= columns {
+    if is_hidden && ctx.poster.is_some() && width(&long) <= columns {
         long
     } else if width(&group.name) + 2 <= columns {
         format!(" {} ", group.name)
@@ -344,14 +344,14 @@ fn draw_arrival(ctx: &mut RenderContext<'_>, group: &Group, block: &Relay) {
     ctx.line(layout::bottom(layout::inset(group.frame), 1).1).put(&text, style);
 }
 
-/// The lower border of a box says how many links its nodes have among themselves. Outside of a stage, their lines are enough.
+/// The lower border of a box says how many links its nodes have among themselves. Outside of a poster, their lines are enough.
 fn draw_links_within(ctx: &mut RenderContext<'_>, group: &Group, within: Option<&Bundle>) {
     let borders = layout::inset(group.frame);
     let is_strict = is_true_of_all(ctx, group, |known| matches!(known, Reachability::BehindRouter { keeps_port: false, .. }));
     let texts = match within {
-        None if is_strict && ctx.ui.stage().is_some() => vec!["its NAT picks random ports".to_owned(), "random ports".to_owned()],
+        None if is_strict && ctx.poster.is_some() => vec!["its NAT picks random ports".to_owned(), "random ports".to_owned()],
         None if group.members.len() > 1 => vec!["no links between them".to_owned(), "no links".to_owned()],
-        Some(bundle) if !group.is_ring || ctx.ui.stage().is_some() => {
+        Some(bundle) if !group.is_ring || ctx.poster.is_some() => {
             let labels = bundle.labels();
             std::iter::once(format!("{} inside", labels[0])).chain(labels).collect()
         }

@@ -1,0 +1,10 @@
+//! The second way to draw the network: large and about its shape, for an audience rather than an operator.
+
+/// What the picture is about. Whoever draws one puts it into the [`RenderContext`](super::RenderContext).
+#[derive(Clone, Copy)]
+pub(crate) struct Poster<'a> {
+    /// The node that keeps its name when the others have no room for theirs.
+    pub subject: Option<u32>,
+    /// Groups of nodes that stand apart even while they are connected.
+    pub sides: &'a [Vec<u32>],
+}
