@@ -23,7 +23,7 @@ fn id(block: &BlockLine) -> String {
     block.id.clone()
 }
 
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub(crate) struct Blocks(Cursor<String>);
 
 impl Blocks {

@@ -69,7 +69,7 @@ pub(crate) fn main_chain(snapshot: &Snapshot, node: &Node) -> Vec<bool> {
 }
 
 /// The block tree, the newest block first.
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub(crate) struct Chain {
     pub filter: String,
     cursor: Cursor<String>,

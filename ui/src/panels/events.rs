@@ -36,7 +36,7 @@ fn is_logged(ui: &UiState, event: &RecentEvent) -> bool {
     event.time >= origin || reach.is_some_and(|reach| origin.since(event.time) <= reach.saturating_add(LAST_SIGN_OF_LIFE))
 }
 
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub(crate) struct Events(Cursor<Time>);
 
 impl Events {

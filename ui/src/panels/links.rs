@@ -132,7 +132,7 @@ fn key((_, link): &(Change, &Link)) -> (u32, LinkEnd) {
     (link.from, link.to)
 }
 
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub(crate) struct Links(Cursor<(u32, LinkEnd)>);
 
 impl Links {

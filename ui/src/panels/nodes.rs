@@ -198,6 +198,7 @@ fn draw_cause(ctx: &mut RenderContext<'_>, area: Rect, node: &Node) {
     ctx.line(area).put(&cause, style);
 }
 
+#[derive(Clone)]
 pub(crate) struct Nodes(pub Table);
 
 impl Default for Nodes {

@@ -27,7 +27,7 @@ const BALANCE: usize = 12;
 /// Columns of a row apart from the two names.
 const OTHER_COLUMNS: usize = 60;
 
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub(crate) struct Payments {
     pub filter: String,
     cursor: Cursor<TxId>,
@@ -215,7 +215,7 @@ pub(crate) fn draw_life(ctx: &mut RenderContext<'_>, area: Rect, payment: Option
 }
 
 /// The balances of the observed nodes, and those of the peers of a single one. The selected node is the one that pays.
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub(crate) struct Balances(Scroll);
 
 impl Balances {

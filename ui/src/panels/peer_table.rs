@@ -189,6 +189,7 @@ fn stretch(columns: &mut [Column; 12], free: usize) {
 const TITLES: &[&str] =
     &["connected", "height", "ping", "reputation", "in/s", "out/s", "last minute", "address", "id", "version", "remark"];
 
+#[derive(Clone)]
 pub(crate) struct Peers {
     pub table: Table,
     sort_keys: &'static [SortKey<SortValue>],

@@ -64,6 +64,7 @@ fn cells<'a>(nodes: &'a [Node]) -> impl Fn(&RenderContext<'_>, &'a Node) -> [Cel
     }
 }
 
+#[derive(Clone)]
 pub(crate) struct Progress(pub Table);
 
 impl Default for Progress {

@@ -12,7 +12,7 @@ use std::collections::BTreeSet;
 /// Columns for the sign of the selected member.
 const SIGNS: usize = 1;
 
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub(crate) struct Ranking {
     scroll: Scroll,
 }

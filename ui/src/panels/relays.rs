@@ -63,7 +63,7 @@ pub(crate) fn copied_text(relay: &Relay) -> String {
 }
 
 /// A list of relayed messages in which one can be selected.
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub(crate) struct Relays {
     pub filter: String,
     /// Show only messages of this kind. Without it and a filter, addresses of peers and the connections of a cluster are omitted,

@@ -34,7 +34,7 @@ fn key(reorg: &Reorg) -> Key {
 }
 
 /// Recent reorgs, of one node or all.
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub(crate) struct Reorgs {
     cursor: Cursor<Key>,
 }

@@ -16,7 +16,7 @@ fn all(ui: &UiState) -> Vec<&SequenceRow> {
     ui.snapshot.sequence.iter().flat_map(|sequence| sequence.reports.iter().rev()).map(|report| &**report).collect()
 }
 
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub(crate) struct Reports(Cursor<u64>);
 
 impl Reports {

@@ -72,6 +72,8 @@ pub(crate) enum Overlay {
 /// A screen, and what the user has chosen on it.
 #[derive(Clone, Debug)]
 pub(crate) struct Visit {
+    /// Tells two visits of one view apart. A detail has the number of the view that it was opened in.
+    pub number: u64,
     pub screen: Screen,
     /// The panel that the keys apply to.
     pub focus: Panel,
@@ -86,10 +88,10 @@ pub(crate) struct Visit {
 }
 
 impl Visit {
-    const fn new(screen: Screen) -> Self {
+    const fn new(number: u64, screen: Screen) -> Self {
         // The other views show all nodes until the user asks for one.
         let one_node = matches!(screen.view(), ViewId::Node | ViewId::Peers);
-        Self { screen, focus: 0, enlarged: false, one_node, link_to: None, marked: BTreeSet::new() }
+        Self { number, screen, focus: 0, enlarged: false, one_node, link_to: None, marked: BTreeSet::new() }
     }
 
     fn follow(&mut self, snapshot: &Snapshot) {
@@ -119,11 +121,13 @@ pub(crate) struct Location {
     below: Vec<Visit>,
     here: Visit,
     overlay: Option<Overlay>,
+    /// The number of the latest visit.
+    latest: u64,
 }
 
 impl Default for Location {
     fn default() -> Self {
-        Self { below: Vec::new(), here: Visit::new(Screen::View(ViewId::Cluster)), overlay: None }
+        Self { below: Vec::new(), here: Visit::new(0, Screen::View(ViewId::Cluster)), overlay: None, latest: 0 }
     }
 }
 
@@ -149,7 +153,8 @@ impl Location {
     /// Pushes a screen, but never stacks a view on itself. Returns false if the user is there already.
     pub(crate) fn open(&mut self, screen: Screen) -> bool {
         if screen.view() != self.here.screen.view() {
-            self.push(Visit::new(screen));
+            let visit = self.begin_visit(screen);
+            self.push(visit);
             return true;
         }
 
@@ -164,6 +169,16 @@ impl Location {
             _ => self.switch(screen),
         }
         true
+    }
+
+    const fn begin_visit(&mut self, screen: Screen) -> Visit {
+        self.latest += 1;
+        Visit::new(self.latest, screen)
+    }
+
+    /// Whether going back can still lead to the visit with this number.
+    pub(crate) fn leads_back_to(&self, number: u64) -> bool {
+        self.below.iter().any(|visit| visit.number == number)
     }
 
     fn push(&mut self, visit: Visit) {
@@ -181,14 +196,15 @@ impl Location {
 
     /// Replaces the open view, together with the detail that was opened in it. A stage is only covered.
     pub(crate) fn switch(&mut self, screen: Screen) {
+        let visit = self.begin_visit(screen);
         if matches!(self.here.screen, Screen::Stage) {
-            return self.push(Visit::new(screen));
+            return self.push(visit);
         }
 
         if self.is_within_view() {
             self.below.pop();
         }
-        self.here = Visit::new(screen);
+        self.here = visit;
     }
 
     /// Closes what is on top, unless that is the first screen.
@@ -210,7 +226,8 @@ impl Location {
 
     /// Puts a screen below all others.
     pub(crate) fn insert_first(&mut self, screen: Screen) {
-        self.below.insert(0, Visit::new(screen));
+        let visit = self.begin_visit(screen);
+        self.below.insert(0, visit);
     }
 
     pub(crate) const fn cover(&mut self, overlay: Overlay) {

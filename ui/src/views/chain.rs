@@ -24,7 +24,7 @@ const REORG_ROWS: usize = 4;
 /// Rows for the tips: those of a fork, and of a node that is behind on each branch.
 const TIP_ROWS: usize = 4;
 
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub(crate) struct Chain {
     blocks: Blocks,
     tips: Scroll,

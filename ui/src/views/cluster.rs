@@ -52,6 +52,7 @@ const MIN_TOPOLOGY: u16 = 30;
 /// Columns that the table keeps as long as the cells of a matrix can be narrower.
 const WIDE_TABLE: u16 = 84;
 
+#[derive(Clone)]
 pub(crate) struct Cluster {
     nodes: Nodes,
     events: Events,

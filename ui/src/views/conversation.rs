@@ -36,7 +36,7 @@ pub(super) fn open(link: Option<Listening>) -> Outcome {
     }
 }
 
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub(crate) struct ConversationPage {
     rows: ConversationDiagram,
     fields: Scroll,

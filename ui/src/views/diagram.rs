@@ -19,7 +19,7 @@ const VALUES: Panel = 2;
 /// Rows for the data of a short message and its times.
 const MIN_DETAILS: u16 = 4;
 
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub(crate) struct DiagramPage {
     diagram: Diagram,
     details: Scroll,

@@ -21,7 +21,7 @@ const LINKS: Panel = 3;
 /// Rows that expectations leave for links.
 const MIN_LINKS: u16 = 5;
 
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub(crate) struct Faults {
     faults: Cursor<u32>,
     /// Rows that the timeline is scrolled away from the current time.

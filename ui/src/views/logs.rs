@@ -25,6 +25,7 @@ const TARGET: usize = 10;
 /// A line within this time of an event belongs to it.
 const NEAR: Duration = Duration::from_secs(3);
 
+#[derive(Clone)]
 pub(crate) struct Logs {
     /// The most verbose level shown.
     level: LogLevel,

@@ -28,7 +28,7 @@ const MIN_CHART: u16 = 6;
 /// Rows for the kinds of messages that most runs have, with the totals and the frame.
 const KIND_ROWS: u16 = 24;
 
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub(crate) struct Messages {
     relays: Relays,
     trace: Scroll,

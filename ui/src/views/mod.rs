@@ -10,6 +10,7 @@ pub(crate) mod help;
 pub(crate) mod logs;
 pub(crate) mod messages;
 pub(crate) mod node;
+pub(crate) mod page;
 pub(crate) mod payments;
 mod peer_keys;
 pub(crate) mod peers;
@@ -24,11 +25,12 @@ use crate::state::peer_rows::PeerRow;
 use crate::state::{DrawnFrame, Hit, RenderContext, UiState};
 use crate::view_id::{Panel, ViewId};
 use crate::widgets::table::Table;
+use page::CopyView;
 use ratatui::layout::Rect;
 use rumormill_scenario::state::model::{RunKind, Snapshot};
 
 /// A page of panels. It keeps their scroll positions and sort orders; the screen's arguments and its focus are in the location.
-pub(crate) trait View {
+pub(crate) trait View: CopyView {
     /// Called when one of its screens is opened, to drop the selections and scroll positions of an earlier visit. What the user has
     /// set up, such as filters and columns, stays.
     fn opened(&mut self, ui: &mut UiState);

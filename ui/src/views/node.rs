@@ -37,6 +37,7 @@ const MIN_MIDDLE: u16 = 9;
 /// Rows of the bandwidth and the events together, from which there is room for the mining below them.
 const ROOM_FOR_MINING: u16 = 22;
 
+#[derive(Clone)]
 pub(crate) struct NodePage {
     peers: Peers,
     relays: Relays,

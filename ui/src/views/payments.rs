@@ -19,7 +19,7 @@ const LOWER_ROWS: u16 = 7;
 /// Most columns of the balances.
 const BALANCES_WIDTH: u16 = 34;
 
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub(crate) struct PaymentsPage {
     payments: Payments,
     balances: Balances,

@@ -26,7 +26,7 @@ const MIN_DETAILS: usize = 8;
 /// Rows of an address book that is worth showing, without its frame.
 const MIN_ADDRESS_BOOK: usize = 4;
 
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub(crate) struct Peers {
     table: peer_table::Peers,
     details: PeerDetails,

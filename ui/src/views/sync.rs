@@ -33,6 +33,7 @@ const MIN_CHART: u16 = 8;
 const MIN_BAR: usize = 8;
 const MAX_BAR: usize = 60;
 
+#[derive(Clone)]
 pub(crate) struct SyncPage {
     nodes: Progress,
     peers: Peers,

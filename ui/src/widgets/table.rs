@@ -185,6 +185,7 @@ pub(crate) fn row<const N: usize>(writer: &mut LineWriter<'_>, theme: &Theme, co
 pub(crate) type SortKey<F> = (usize, &'static str, F);
 
 /// What the user has chosen about a table: the order of its rows, a filter, and the columns.
+#[derive(Clone)]
 pub(crate) struct Table {
     /// Its name in the configuration.
     pub name: &'static str,
@@ -205,6 +206,15 @@ impl Table {
         let sort_columns = sort_keys.iter().map(|(column, title, _)| (*column, *title)).collect();
         let (hidden, filter, scroll) = Default::default();
         Self { name, titles, hidden, filter, scroll, sort_columns, sort_key: 0, reversed: false }
+    }
+
+    /// Takes over the columns and the order of another table of its kind.
+    pub(crate) fn arrange_like(&mut self, other: &Self) {
+        if self.name == other.name {
+            self.hidden.clone_from(&other.hidden);
+            self.sort_key = other.sort_key;
+            self.reversed = other.reversed;
+        }
     }
 
     pub(crate) fn show_only(&mut self, shown: &[String]) {

@@ -12,40 +12,58 @@ use crate::views::View;
 use crate::views::conversation::ConversationPage;
 use crate::views::diagram::DiagramPage;
 use crate::views::help::Help;
+use crate::views::page::Page;
 use crate::widgets::list::row_step;
 use std::collections::BTreeMap;
 
-#[derive(Default)]
 pub(crate) struct Pages {
     /// In the order of [`ViewId::ALL`].
-    views: Vec<Box<dyn View>>,
-    diagram: DiagramPage,
-    conversation: ConversationPage,
+    views: Vec<Page>,
+    diagram: Page,
+    conversation: Page,
     pub help: Help,
     pub problems: Problems,
     /// Rows of the panel with the focus in the last frame.
     pub rows: u16,
 }
 
+impl Default for Pages {
+    fn default() -> Self {
+        Self {
+            views: ViewId::ALL.iter().map(|view| Page::new(view.create())).collect(),
+            diagram: Page::new(Box::<DiagramPage>::default()),
+            conversation: Page::new(Box::<ConversationPage>::default()),
+            help: Help::default(),
+            problems: Problems::default(),
+            rows: 0,
+        }
+    }
+}
+
 impl Pages {
     /// `columns` has those that the user has chosen, by the name of their table.
     pub(crate) fn new(columns: &BTreeMap<String, Vec<String>>, ui: &UiState) -> Self {
-        let mut views: Vec<_> = ViewId::ALL.iter().map(|view| view.create()).collect();
-        for table in views.iter_mut().filter_map(|view| view.table(ui)) {
+        let mut pages = Self::default();
+        for table in pages.views.iter_mut().filter_map(|page| page.view.table(ui)) {
             if let Some(shown) = columns.get(table.name) {
                 table.show_only(shown);
             }
         }
-        Self { views, ..Self::default() }
+        pages
     }
 
     /// The page of the open screen.
-    pub(crate) fn view(&mut self, ui: &UiState) -> &mut dyn View {
+    fn page(&mut self, ui: &UiState) -> &mut Page {
         match ui.screen() {
             Screen::Conversation(_) => &mut self.conversation,
             _ if ui.shows_diagram() => &mut self.diagram,
-            screen => &mut *self.views[screen.view() as usize],
+            screen => &mut self.views[screen.view() as usize],
         }
+    }
+
+    /// The view on that page.
+    pub(crate) fn view(&mut self, ui: &UiState) -> &mut dyn View {
+        &mut *self.page(ui).view
     }
 
     pub(crate) fn perform(&mut self, action: Action, ui: &mut UiState) -> Outcome {
@@ -119,14 +137,14 @@ impl Pages {
         }
 
         if ui.location.open(screen) {
-            self.view(ui).opened(ui);
+            self.page(ui).open(ui);
         }
         Outcome::Nothing
     }
 
     pub(crate) fn switch(&mut self, screen: Screen, ui: &mut UiState) -> Outcome {
         ui.location.switch(screen);
-        self.view(ui).opened(ui);
+        self.page(ui).open(ui);
         Outcome::Nothing
     }
 
@@ -138,7 +156,7 @@ impl Pages {
             return self.switch(Screen::View(ViewId::Node), ui);
         }
 
-        self.view(ui).resumed(ui);
+        self.page(ui).resume(ui);
         Outcome::Nothing
     }
 }

@@ -82,6 +82,22 @@ fn selection_is_kept_for_going_back_but_not_for_the_next_visit() {
 }
 
 #[test]
+fn two_visits_of_one_view_each_keep_their_own_selection() {
+    for list in ["6", "4", "1ww", "2w"] {
+        let moved = selection_after(&format!("{list}G"));
+        let (_, panels) = list.split_at(1);
+        // Esc first returns to the view's first panel.
+        let back = if panels.is_empty() { "<<" } else { "<<<" };
+        assert_eq!(selection_after(&format!("{list}G8{list}{back}")), moved, "{list}");
+    }
+}
+
+#[test]
+fn order_of_a_table_outlasts_the_visit_that_chose_it() {
+    assert_eq!(page(&mut after("81S<<")), page(&mut after("S")));
+}
+
+#[test]
 fn open_block_outlasts_another_visit_to_the_chain() {
     assert_eq!(selection_after("6jj\n86<<"), selection_after("6jj"));
 }

@@ -130,7 +130,7 @@ impl Areas {
 }
 
 /// The three panels. The facts and the reputation scroll together.
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub(crate) struct PeerDetails {
     facts: Scroll,
     reputation: Scroll,

@@ -29,7 +29,7 @@ const DISCOVERY_KINDS: [&str; 9] = [
 /// Kinds that the pop-up lists, so that it fits on a screen of 24 rows.
 const MAX_KINDS: usize = 11;
 
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub(crate) struct Choice {
     pub(super) shows_repeats: bool,
     hidden_kinds: BTreeSet<String>,

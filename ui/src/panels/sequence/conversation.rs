@@ -18,12 +18,14 @@ pub(crate) const SIDE: u16 = 44;
 pub(crate) const PURPOSE_ROWS: u16 = 3;
 
 /// A sequence, and what it was made from.
+#[derive(Clone)]
 struct Built {
     conversation: Arc<Conversation>,
     filter: ConversationFilter,
     sequence: Arc<Sequence>,
 }
 
+#[derive(Clone)]
 pub(crate) struct ConversationDiagram {
     pub diagram: Diagram,
     /// The numbers of the rows whose runs the user has unfolded.

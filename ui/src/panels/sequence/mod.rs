@@ -44,7 +44,7 @@ fn key(row: &SequenceRow) -> RowKey {
     (row.number, row.at)
 }
 
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub(crate) struct Diagram {
     pub filter: String,
     pub choice: Choice,

@@ -1,0 +1,55 @@
+//! Gives each visit of a view its own selections and scroll positions.
+//!
+//! A view can be on the stack of screens more than once. A new visit starts from the user's filters and columns, so it takes the view
+//! over, and a copy waits for the return to the earlier visit.
+
+use super::View;
+use crate::state::UiState;
+
+pub(crate) struct Page {
+    pub view: Box<dyn View>,
+    /// The number of the visit that it shows.
+    visit: u64,
+    /// How earlier visits have left it, with their numbers.
+    earlier: Vec<(u64, Box<dyn View>)>,
+}
+
+impl Page {
+    pub(crate) fn new(view: Box<dyn View>) -> Self {
+        Self { view, visit: 0, earlier: Vec::new() }
+    }
+
+    pub(crate) fn open(&mut self, ui: &mut UiState) {
+        self.earlier.retain(|(visit, _)| ui.location.leads_back_to(*visit));
+        if self.visit != ui.here().number && ui.location.leads_back_to(self.visit) {
+            self.earlier.push((self.visit, self.view.copy()));
+        }
+
+        self.visit = ui.here().number;
+        self.view.opened(ui);
+    }
+
+    pub(crate) fn resume(&mut self, ui: &UiState) {
+        self.visit = ui.here().number;
+        if let Some(position) = self.earlier.iter().position(|(visit, _)| *visit == self.visit) {
+            let (_, mut view) = self.earlier.swap_remove(position);
+            // Columns and their order are a preference, whichever visit has chosen them.
+            if let Some((restored, latest)) = view.table(ui).zip(self.view.table(ui)) {
+                restored.arrange_like(latest);
+            }
+            self.view = view;
+        }
+        self.view.resumed(ui);
+    }
+}
+
+/// `Clone` for a boxed view.
+pub(crate) trait CopyView {
+    fn copy(&self) -> Box<dyn View>;
+}
+
+impl<T: View + Clone + 'static> CopyView for T {
+    fn copy(&self) -> Box<dyn View> {
+        Box::new(self.clone())
+    }
+}
