@@ -179,3 +179,8 @@ pub(crate) const MAX_DRAWN_PATH: usize = 250;
 pub(crate) const MAX_MESSAGE_LIMIT: u32 = 10_000_000;
 /// A burst of unrequested messages is this many seconds' worth: about what piles up on a link before it is given up as dead.
 pub(crate) const BURST_SECONDS: u64 = 5;
+
+/// The longest that a node misbehaves at the user's request. Every node is honest again in the end, even if the user has left.
+pub const MAX_MISCONDUCT: Duration = Duration::from_secs(3_600);
+/// How long it does so by default: about twice what a spammer needs to be banned.
+pub const DEFAULT_MISCONDUCT: Duration = Duration::from_secs(30);

@@ -139,6 +139,7 @@ fn process_events(
         checker.on_event(&event);
         story.on_event(&event, view(checker, faults, event.at.since(checker.facts().start)));
         user_changes.on_event(&event, |account| checker.facts().index(&NodeId(account.0)) == Some(event.node));
+        faults.observe(&event, &|id| checker.facts().index(id));
         if let Event::NewPeer { peer, .. } = &event.event
             && let Some(peer) = checker.facts().index(peer)
         {

@@ -1,11 +1,13 @@
 //! Dashboard commands: carries them out in a run, or translates them for a single node.
 
 use super::backend::NodeAction;
-use super::runner::{SavePreset, ScenarioRunner};
+use super::faults::WayBack;
+use super::runner::{SavePresetAs, ScenarioRunner};
+use super::save::preset_name;
 use super::user_changes;
 use crate::preset::{EngineKind, Fault};
 use crate::state::RunEvent;
-use crate::state::model::{Abilities, UserCommand};
+use crate::state::model::{Abilities, Misconduct, RunCommand, UserCommand};
 use crate::values::format::coins;
 use crate::values::{PEER_FORMAT, PeerAddress, Selection, Speed};
 use rumormill_node::chain::{NodeId, Transfer};
@@ -15,17 +17,24 @@ use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::time::Duration;
 use tokio::sync::oneshot;
 
+const READ_ONLY: &str = "this run is read-only (--readonly)";
+
 /// A command, and who waits for its result: what was done, or why it was not.
 pub struct CommandRequest(Request);
 
 enum Request {
-    Run(UserCommand, Option<oneshot::Sender<Result<String, String>>>),
+    Run(RunCommand, Option<oneshot::Sender<Result<String, String>>>),
     Note(u32, Command),
     Omit(&'static str),
 }
 
 impl CommandRequest {
     pub fn with_reply(command: UserCommand) -> (Self, oneshot::Receiver<Result<String, String>>) {
+        Self::awaited(command.into())
+    }
+
+    /// The same for any command.
+    pub fn awaited(command: RunCommand) -> (Self, oneshot::Receiver<Result<String, String>>) {
         let (reply, result) = oneshot::channel();
         (Self(Request::Run(command, Some(reply))), result)
     }
@@ -43,6 +52,12 @@ impl CommandRequest {
 
 impl From<UserCommand> for CommandRequest {
     fn from(command: UserCommand) -> Self {
+        RunCommand::User(command).into()
+    }
+}
+
+impl From<RunCommand> for CommandRequest {
+    fn from(command: RunCommand) -> Self {
         Self(Request::Run(command, None))
     }
 }
@@ -64,13 +79,13 @@ pub fn supported_controls(engine: EngineKind, readonly: bool) -> Abilities {
 /// What the user may do with a run, and what they have put aside.
 pub(super) struct Controls {
     is_readonly: bool,
-    save: Option<SavePreset>,
+    pub save: Option<SavePresetAs>,
     /// The chains of all nodes at the moments that the user saved.
     snapshots: Vec<Vec<Option<Batch>>>,
 }
 
 impl Controls {
-    pub(super) fn new(is_readonly: bool, save: Option<SavePreset>) -> Self {
+    pub(super) fn new(is_readonly: bool, save: Option<SavePresetAs>) -> Self {
         Self { is_readonly, save, snapshots: Vec::new() }
     }
 }
@@ -133,7 +148,42 @@ impl ScenarioRunner<'_> {
     }
 
     /// Returns `None` for commands without a result.
-    fn run_command(&mut self, command: &UserCommand) -> Option<Result<String, String>> {
+    fn run_command(&mut self, command: &RunCommand) -> Option<Result<String, String>> {
+        let elapsed = self.cluster.elapsed();
+        Some(match *command {
+            RunCommand::User(ref command) => return self.run_user_command(command),
+            RunCommand::SaveAs(ref name) => preset_name(name).and_then(|name| self.save(Some(name))),
+            _ if self.controls.is_readonly => Err(READ_ONLY.to_owned()),
+            RunCommand::Misbehave { node, how, duration } => self.misbehave(node, how, duration),
+            RunCommand::Behave(node) => self.change_faults(|faults| faults.reform(elapsed, node)),
+            RunCommand::DoubleSpend { attacker, attempt, share } => {
+                self.change_faults(|faults| faults.begin_double_spend(elapsed, attacker, attempt, share))
+            }
+            RunCommand::AddSlowly { ref to, bandwidth } => {
+                self.change_faults(|faults| faults.add_slowly(elapsed, to.clone(), bandwidth))
+            }
+            RunCommand::Mining { node, is_on } => self.change_faults(|faults| faults.set_mining(elapsed, node, is_on)),
+            RunCommand::UndoLatest => self.change_faults(|faults| faults.undo_latest(elapsed)),
+        })
+    }
+
+    fn misbehave(&mut self, node: u32, how: Misconduct, duration: Duration) -> Result<String, String> {
+        if duration.is_zero() {
+            return Err("the duration is 0: a node needs some time to misbehave".to_owned());
+        }
+        self.cluster.faults.check_misconduct(node, how)?;
+        self.cluster.backend.set_misconduct(node, Some(how))?;
+
+        let elapsed = self.cluster.elapsed();
+        self.change_faults(|faults| Ok(faults.begin_misconduct(elapsed, node, how, duration)))
+    }
+
+    fn save(&self, name: Option<&str>) -> Result<String, String> {
+        let save = self.controls.save.as_ref().ok_or("this run cannot be saved")?;
+        user_changes::save(&self.cluster, save, name)
+    }
+
+    fn run_user_command(&mut self, command: &UserCommand) -> Option<Result<String, String>> {
         let elapsed = self.cluster.elapsed();
         let supported = supported_controls(self.cluster.backend.kind(), self.controls.is_readonly);
         let result = match command {
@@ -163,12 +213,9 @@ impl ScenarioRunner<'_> {
                 return None;
             }
             UserCommand::Step => Err("pause the run first".to_owned()),
-            UserCommand::SavePreset => match &self.controls.save {
-                Some(save) => user_changes::save(&self.cluster, save),
-                None => Err("this run cannot be saved".to_owned()),
-            },
+            UserCommand::SavePreset => self.save(None),
             UserCommand::Topology(_) => Err("the preset decides how the nodes of a cluster are linked".to_owned()),
-            _ if !supported.faults => Err("this run is read-only (--readonly)".to_owned()),
+            _ if !supported.faults => Err(READ_ONLY.to_owned()),
             UserCommand::SaveChains => self.save_chains(),
             UserCommand::RestoreChains(number) => self.restore_chains(*number),
             UserCommand::Inject(fault) => self.inject(fault.kind.clone(), fault.duration),
@@ -182,7 +229,7 @@ impl ScenarioRunner<'_> {
                 })
             }),
             _ => match node_command(command, |node| self.cluster.backend.address(node)) {
-                Some(command) => command.and_then(|command| self.send_node_command(command)),
+                Some(translated) => translated.and_then(|translated| self.send_node_command(translated, command)),
                 None => return None,
             },
         };
@@ -199,13 +246,29 @@ impl ScenarioRunner<'_> {
         self.change_faults(|faults| faults.inject(elapsed, fault, duration))
     }
 
-    fn send_node_command(&mut self, command: NodeCommand) -> Result<String, String> {
+    fn send_node_command(&mut self, command: NodeCommand, typed: &UserCommand) -> Result<String, String> {
         let NodeCommand { node, command, description } = command;
         self.cluster.faults.check_running(node)?;
         self.note_command(node, &command);
         self.cluster.backend.control(node, NodeAction::Command(command))?;
-        Ok(format!("{} {description}", self.cluster.faults.names.of(node)))
+
+        let name = self.cluster.faults.names.of(node);
+        self.cluster.faults.remember(way_back(typed, &name));
+        Ok(format!("{name} {description}"))
     }
+}
+
+/// What the user can do after a command for the node with this name.
+fn way_back(command: &UserCommand, node: &str) -> WayBack {
+    WayBack::Advice(match command {
+        UserCommand::Pay { .. } | UserCommand::Replace { .. } => return WayBack::of_payment(),
+        UserCommand::Ban { name, .. } => format!("to lift the ban, select {node} and type :unban {name}"),
+        UserCommand::Unban { name, .. } => format!("to ban it again, select {node} and type :ban {name}"),
+        UserCommand::Connect { address, .. } => format!("to stop it from dialing, type :forget {node} {address}"),
+        UserCommand::Forget { address, .. } => format!("to have it dial again, type :connect {node} {address}"),
+        UserCommand::Disconnect { .. } => "linked nodes reconnect by themselves".to_owned(),
+        _ => "a message that is out stays out, but changes nothing".to_owned(),
+    })
 }
 
 /// A dashboard command about a node's peers, translated for the node.

@@ -67,6 +67,10 @@ impl ScenarioRunner<'_> {
         self.cluster.process_events();
         let now = self.cluster.now();
 
+        for node in self.cluster.faults.take_reformed() {
+            // A node that can't be told this has only begun a double spend, which ends by itself.
+            let _ = self.cluster.backend.set_misconduct(node, None);
+        }
         for action in &actions {
             if let Action::Control(node, NodeAction::Kill) = action {
                 // Nobody can read them later.
@@ -103,6 +107,7 @@ impl ScenarioRunner<'_> {
             Action::Control(node, NodeAction::Kill) => {
                 cluster.process_events();
                 cluster.checker.on_node_down(cluster.elapsed(), node);
+                cluster.faults.on_node_down(node);
                 audience.publish(now, RunEvent::Down { node, reason: cluster.faults.kill_reason(node) });
             }
             Action::Control(node, NodeAction::Pause(paused)) => audience.publish(now, RunEvent::Paused { node, paused }),

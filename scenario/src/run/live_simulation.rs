@@ -1,11 +1,12 @@
 //! A simulation for a dashboard that runs on its caller's thread: time passes only while the caller takes turns.
 
 use super::lesson::{LessonProgress, Part};
-use super::{Readers, RunListener, RunSettings, Scenario, ScenarioRunner, supported_controls};
+use super::save::NO_NAMES;
+use super::{Readers, RunListener, RunSettings, SavePresetAs, Scenario, ScenarioRunner, supported_controls};
 use crate::measure::{Outcome, SpeedMeter};
 use crate::preset::lessons::LessonRuns;
 use crate::preset::{EngineKind, Preset, TimelineEntry};
-use crate::state::model::{Snapshot, UserCommand};
+use crate::state::model::{RunCommand, Snapshot, UserCommand};
 use crate::state::{EventFold, EventQueue, Record, RunEvent, RunInfo};
 use crate::values::Speed;
 use rumormill_node::proto::Time;
@@ -21,6 +22,8 @@ const MAX_RECORDING: usize = 256 << 20;
 
 /// Saves a preset together with the user's changes. Returns a message for the user.
 pub type SaveRun = Rc<dyn Fn(&Preset, &[TimelineEntry]) -> String>;
+/// The same with the name that the user has given it, if any. That name is safe to use for a file.
+pub type SaveRunAs = Rc<dyn Fn(&Preset, &[TimelineEntry], Option<&str>) -> String>;
 
 /// Collects what the events do not contain.
 struct Collector {
@@ -49,7 +52,7 @@ pub struct LiveSimulation {
     fold: EventFold,
     /// The lines of the recording, if there is one.
     recording: Option<Vec<u8>>,
-    save: SaveRun,
+    save: SaveRunAs,
     meter: SpeedMeter,
     /// The time of the last snapshot.
     shown: Time,
@@ -61,6 +64,14 @@ pub struct LiveSimulation {
 impl LiveSimulation {
     /// Without a `speed`, the preset and its story set it.
     pub fn start(preset: Preset, speed: Option<Speed>, save: SaveRun) -> Self {
+        let save_unnamed = move |preset: &Preset, changes: &[TimelineEntry], name: Option<&str>| match name {
+            Some(_) => NO_NAMES.to_owned(),
+            None => save(preset, changes),
+        };
+        Self::begin(preset, speed, Rc::new(save_unnamed))
+    }
+
+    fn begin(preset: Preset, speed: Option<Speed>, save: SaveRunAs) -> Self {
         let preset = Preset { engine: EngineKind::Simulation, ..preset };
         let scenario = Scenario::simulated(&preset);
         let start = scenario.start_time();
@@ -82,13 +93,8 @@ impl LiveSimulation {
         let mut fold = EventFold::new(&info, Arc::clone(&collector.lines)).keeping_current();
         fold.state.base.controls = supported_controls(EngineKind::Simulation, false);
 
-        let save_changes = {
-            let save = Rc::clone(&save);
-            let preset = preset.clone();
-            Box::new(move |changes: &[TimelineEntry]| save(&preset, changes))
-        };
         let scenario = scenario.settings(settings).sink(collector.lines.sink()).listener(collector.clone());
-        let mut runner = scenario.on_save(save_changes).into_runner();
+        let mut runner = scenario.on_save_as(for_preset(&save, &preset)).into_runner();
         runner.start();
 
         Self {
@@ -110,6 +116,12 @@ impl LiveSimulation {
     /// Starts the first run of a lesson. The slide after its last one starts the second, and the one after that is the answer.
     pub fn start_lesson(runs: LessonRuns, save: SaveRun) -> Self {
         Self { lesson: Some(Box::new(LessonProgress::new(runs.clone()))), ..Self::start(runs.before, None, save) }
+    }
+
+    /// Replaces the way to save by one that also takes a name.
+    pub fn on_save_as(&mut self, save: SaveRunAs) {
+        self.runner.controls.save = Some(for_preset(&save, &self.preset));
+        self.save = save;
     }
 
     /// Lets time pass for a moment. Returns how long to wait.
@@ -156,6 +168,19 @@ impl LiveSimulation {
         self.fold.state.snapshot(*lock(&self.collector.now))
     }
 
+    /// Carries out any command.
+    pub fn execute(&mut self, command: RunCommand) {
+        match command {
+            RunCommand::User(command) => self.command(command),
+            // Both runs are over.
+            _ if self.lesson.as_ref().is_some_and(|lesson| lesson.part() == Part::Answer) => {}
+            command => {
+                self.runner.handle_command(command.into());
+                self.collect();
+            }
+        }
+    }
+
     pub fn command(&mut self, command: UserCommand) {
         let Some(mut lesson) = self.lesson.take() else {
             self.runner.handle_command(command.into());
@@ -168,7 +193,7 @@ impl LiveSimulation {
             // Both runs are over.
         } else if LessonProgress::ends_run(&command, &snapshot) {
             if let Some(next) = lesson.finish_run(snapshot, self.runner.judge.is_waived()) {
-                *self = Self::start(next, None, Rc::clone(&self.save));
+                *self = Self::begin(next, None, Rc::clone(&self.save));
             } else {
                 self.runner.presenter.pause(&self.runner.cluster);
             }
@@ -232,6 +257,12 @@ impl LiveSimulation {
     pub fn take_recording(&mut self) -> Vec<u8> {
         self.recording.take().unwrap_or_default()
     }
+}
+
+fn for_preset(save: &SaveRunAs, preset: &Preset) -> SavePresetAs {
+    let save = Rc::clone(save);
+    let preset = preset.clone();
+    Box::new(move |changes, name| save(&preset, changes, name))
 }
 
 fn push_line(recording: &mut Vec<u8>, json: &str) {

@@ -48,12 +48,12 @@ pub use backend::{CHILD_COMMAND, DeletionWatch, NodeClients, RunDirectory, Socke
 pub use commands::{CommandRequest, NodeCommand, node_command, supported_controls};
 pub use faults::FaultScheduler;
 pub use listener::RunListener;
-pub use live_simulation::{LiveSimulation, SaveRun};
+pub use live_simulation::{LiveSimulation, SaveRun, SaveRunAs};
 pub use node_factory::{NodeFactory, NodePlan, genesis_spec, node_keys, node_seed};
 #[cfg(feature = "tcp")]
 pub use reorg::reorg;
-pub use runner::{SavePreset, ScenarioRunner};
-pub use save::{preset_with_faults, save_as_new, save_preset};
+pub use runner::{SavePreset, SavePresetAs, ScenarioRunner};
+pub use save::{preset_with_faults, save_as_new, save_preset, save_preset_as};
 pub use saved_network::SavedNetwork;
 pub use scenario::{RunResult, Scenario};
 pub use settings::{Readers, RunSettings};

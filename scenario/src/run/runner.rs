@@ -39,6 +39,8 @@ const TICK: Duration = Duration::from_millis(250);
 
 /// Saves the manual changes as a preset. Returns a message for the user.
 pub type SavePreset = Box<dyn Fn(&[TimelineEntry]) -> String>;
+/// The same with the name that the user has given it, if any. That name is safe to use for a file.
+pub type SavePresetAs = Box<dyn Fn(&[TimelineEntry], Option<&str>) -> String>;
 
 /// A run in progress, which takes commands. [`Scenario::into_runner`] creates one.
 pub struct ScenarioRunner<'a> {
@@ -78,7 +80,7 @@ impl<'a> ScenarioRunner<'a> {
         listener: Arc<dyn RunListener>,
         save: SavePreset,
     ) -> Self {
-        Self::of(Scenario { settings, sinks, listener, save: Some(save), ..Scenario::new(backend, plan) })
+        Self::of(Scenario { settings, sinks, listener, ..Scenario::new(backend, plan) }.on_save(save))
     }
 
     pub(super) fn of(Scenario { backend, plan, settings, mut sinks, listener, save }: Scenario<'a>) -> Self {
@@ -239,7 +241,10 @@ impl<'a> ScenarioRunner<'a> {
         Stop { now, is_scheduled: scheduled.is_some_and(|at| at <= now), is_tick: self.ticks.fire(now) }
     }
 
-    fn apply_faults(&mut self, Stop { now, is_scheduled, .. }: Stop) {
+    fn apply_faults(&mut self, Stop { now, is_scheduled, is_tick }: Stop) {
+        if is_tick && self.cluster.faults.follow_up(now) {
+            self.apply_scheduled();
+        }
         if !is_scheduled {
             return;
         }

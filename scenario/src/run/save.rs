@@ -2,6 +2,7 @@
 
 use crate::limits::{MAX_COINS, MAX_DURATION};
 use crate::preset::{Fault, FaultContext, Objection, Preset, TimedFault, TimelineEntry};
+use crate::state::is_in_name;
 use rumormill_node::chain::limits::COIN;
 use rumormill_node::shared_sort::SharedSort;
 use std::fs::File;
@@ -11,6 +12,12 @@ use std::time::Duration;
 
 /// File names tried for a saved preset.
 const MAX_SAVED_PRESETS: u32 = 100;
+
+/// Characters in the name of a saved preset, which leaves room for a number and the extension on any file system.
+pub(super) const MAX_NAME: usize = 64;
+
+/// The answer of a program that only has the callback without a name.
+pub(super) const NO_NAMES: &str = "this run chooses the name itself: save it without one";
 
 const TITLE_END: &str = ", with manual faults";
 
@@ -91,9 +98,28 @@ fn as_in_preset(manual: &TimelineEntry) -> (TimelineEntry, Option<TimelineEntry>
 /// Saves a preset with the manual faults on its timeline as a new file in `directory`. Returns a message for the
 /// user.
 pub fn save_preset(preset: &Preset, manual: &[TimelineEntry], directory: &Path) -> String {
+    save_preset_as(preset, manual, directory, None)
+}
+
+/// The same under a name, if there is one.
+pub fn save_preset_as(preset: &Preset, manual: &[TimelineEntry], directory: &Path, name: Option<&str>) -> String {
     let (text, omitted) = preset_with_faults(preset, manual);
-    let saved = save_as_new(directory, &format!("{}-manual", preset.name), &text);
+    let name = name.map_or_else(|| format!("{}-manual", preset.name), str::to_owned);
+    let saved = save_as_new(directory, &name, &text);
     saved.map_or_else(|error| error, |path| format!("saved as {}{omitted}", path.display()))
+}
+
+/// The name that the user has typed for a preset, without its extension.
+///
+/// # Errors
+/// A message for the user if it is a path, or would look like an option in a command.
+pub(super) fn preset_name(typed: &str) -> Result<&str, String> {
+    let name = typed.strip_suffix(".toml").unwrap_or(typed);
+    let is_name = name.starts_with(char::is_alphanumeric) && name.chars().all(is_in_name) && name.chars().count() <= MAX_NAME;
+    if is_name {
+        return Ok(name);
+    }
+    Err(format!("nothing was saved: a name has up to {MAX_NAME} letters, digits and hyphens, as in my-demo"))
 }
 
 /// Saves the text of a preset as `NAME.toml`, or as `NAME-2.toml` and so on if that exists. Returns the path.

@@ -5,7 +5,8 @@ use super::commands::CommandRequest;
 use super::faults::FaultScheduler;
 use super::listener::RunListener;
 use super::node_factory::NodeFactory;
-use super::runner::{SavePreset, ScenarioRunner};
+use super::runner::{SavePreset, SavePresetAs, ScenarioRunner};
+use super::save::NO_NAMES;
 use super::settings::RunSettings;
 use crate::measure::{ExpectationChecker, Outcome, RunFacts};
 use crate::preset::{Plan, Preset};
@@ -24,7 +25,7 @@ pub struct Scenario<'a> {
     pub(super) settings: RunSettings,
     pub(super) sinks: Vec<EventSink>,
     pub(super) listener: Arc<dyn RunListener>,
-    pub(super) save: Option<SavePreset>,
+    pub(super) save: Option<SavePresetAs>,
 }
 
 impl<'a> Scenario<'a> {
@@ -73,6 +74,11 @@ impl<'a> Scenario<'a> {
 
     /// Lets the user save their changes. Without it, that command is refused.
     pub fn on_save(self, save: SavePreset) -> Self {
+        self.on_save_as(Box::new(move |changes, name| if name.is_some() { NO_NAMES.to_owned() } else { save(changes) }))
+    }
+
+    /// The same, also under a name of their choice.
+    pub fn on_save_as(self, save: SavePresetAs) -> Self {
         Self { save: Some(save), ..self }
     }
 

@@ -4,7 +4,7 @@
 //! were asked for, from the dashboard or by RPC, and names the commands that a preset cannot express.
 
 use super::cluster::Cluster;
-use super::runner::SavePreset;
+use super::runner::SavePresetAs;
 use crate::limits::MAX_MINED_BLOCKS;
 use crate::preset::{Fault, Plan, TimedFault, TimelineEntry};
 use crate::values::format_duration;
@@ -174,10 +174,10 @@ pub(super) fn timeline(cluster: &Cluster<'_>) -> Vec<TimelineEntry> {
 }
 
 /// Saves the changes as a preset. Returns a message for the user.
-pub(super) fn save(cluster: &Cluster<'_>, save: &SavePreset) -> Result<String, String> {
+pub(super) fn save(cluster: &Cluster<'_>, save: &SavePresetAs, name: Option<&str>) -> Result<String, String> {
     let mut changes = timeline(cluster);
-    let unsaved_end = cluster.faults.has_undone_unscheduled.then_some("the early end of faults that have no fixed time");
-    let omitted = cluster.user_changes.omitted.iter().copied().chain(unsaved_end).collect::<Vec<_>>().join(", ");
+    let omitted: Vec<&str> = cluster.user_changes.omitted.union(&cluster.faults.omitted).copied().collect();
+    let omitted = omitted.join(", ");
     if changes.is_empty() {
         let reason = if omitted.is_empty() {
             "there are no manual faults".to_owned()
@@ -187,7 +187,7 @@ pub(super) fn save(cluster: &Cluster<'_>, save: &SavePreset) -> Result<String, S
         return Err(format!("nothing to save: {reason}"));
     }
     let idle = remove_idle_time(cluster, &mut changes);
-    let mut message = save(&changes);
+    let mut message = save(&changes, name);
     if !idle.is_zero() {
         message.push_str(&format!("; the changes begin {} earlier", format_duration(idle)));
     }

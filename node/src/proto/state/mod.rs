@@ -117,6 +117,11 @@ impl State {
         ids
     }
 
+    /// The connections with those peers.
+    pub fn ready_connections(&self) -> Vec<ConnectionId> {
+        self.peers.ready().map(|(connection, _)| *connection).collect()
+    }
+
     /// A peer's reputation at `now`, in hundredths: -10,000 to 10,000.
     pub fn reputation(&self, peer: &NodeId, now: Time) -> i32 {
         self.peers.reputation(peer, now)

@@ -4,7 +4,9 @@ use super::limits::{HASH_RATE_PERCENT, MAX_SLICE_TRIES, MINING_SLICE};
 use rand::rngs::ChaCha8Rng;
 use rand::{Rng, SeedableRng};
 use rumormill_node::chain::{Block, MiningJob, Template};
-use rumormill_node::proto::{ConnectionId, Event, Input, NodeBehavior, Output, Priority, State, Time, shortened};
+use rumormill_node::proto::{
+    Command, ConnectionId, Counters, Event, Input, NodeBehavior, Output, Priority, State, Time, shortened,
+};
 use rumormill_node::small_map::SmallMap;
 use rumormill_node::small_set::SmallSet;
 use rumormill_node::wire::limits::FRAME_HEADER;
@@ -88,6 +90,11 @@ pub(super) trait Attack: Send {
         None
     }
 
+    /// How fast it does so, in percent of the network's hash rate.
+    fn hash_rate_percent(&self) -> u64 {
+        HASH_RATE_PERCENT
+    }
+
     /// The block of [`Attack::mining_job`] was found.
     fn on_block(&mut self, _context: &mut BehaviorContext<'_>, _block: Arc<Block>) {}
 }
@@ -119,8 +126,8 @@ impl AttackMiner {
     }
 }
 
-pub(super) struct AdversarialNode {
-    node: State,
+pub(super) struct AdversarialNode<N = State> {
+    pub(super) node: N,
     attack: Box<dyn Attack>,
     peers: SmallSet<ConnectionId>,
     rng: ChaCha8Rng,
@@ -134,8 +141,8 @@ pub(super) struct AdversarialNode {
     sent: SmallMap<ConnectionId, (u64, u64)>,
 }
 
-impl AdversarialNode {
-    pub(super) fn new(node: State, attack: Box<dyn Attack>, seed: u64) -> Self {
+impl<N: NodeBehavior> AdversarialNode<N> {
+    pub(super) fn new(node: N, attack: Box<dyn Attack>, seed: u64) -> Self {
         Self {
             node,
             attack,
@@ -148,6 +155,36 @@ impl AdversarialNode {
         }
     }
 
+    /// Learns the connections of a node that has run without this wrapper so far.
+    pub(super) fn take_over(&mut self, now: Time, out: &mut Vec<Output>) {
+        self.peers = self.node.state().ready_connections().into_iter().collect();
+
+        let first = out.len();
+        self.node.handle(now, Input::Command(Command::Read(Counters::Traffic)), out);
+        for output in &out[first..] {
+            let Output::Event(Event::TrafficStats { peers, .. }) = output else { continue };
+            for peer in peers {
+                self.sent.insert(ConnectionId(peer.connection), (peer.bytes_out, peer.messages_out));
+            }
+        }
+    }
+
+    /// Replaces the attack of a running node.
+    pub(super) fn set_attack(&mut self, now: Time, attack: Box<dyn Attack>, out: &mut Vec<Output>) {
+        let had_miner = self.miner.is_some();
+        self.attack = attack;
+        self.deadline = Time::MAX;
+        self.with_attack(now, out, |attack, context| attack.on_start(context));
+        self.mine_on_tip(now);
+
+        if self.miner.is_some() {
+            out.push(Output::Mine(None));
+        } else if had_miner {
+            // The driver has missed the node's jobs since then.
+            self.handle(now, Input::Command(Command::Mine(self.node.state().mining())), out);
+        }
+    }
+
     fn with_attack<T>(
         &mut self,
         now: Time,
@@ -155,13 +192,13 @@ impl AdversarialNode {
         call: impl FnOnce(&mut dyn Attack, &mut BehaviorContext<'_>) -> T,
     ) -> T {
         let Self { node, peers, rng, inputs, deadline, .. } = self;
-        call(&mut *self.attack, &mut BehaviorContext { now, node, peers, rng, out, inputs, deadline })
+        call(&mut *self.attack, &mut BehaviorContext { now, node: node.state(), peers, rng, out, inputs, deadline })
     }
 
     /// Restarts the attack's own mining, if it has any.
     fn mine_on_tip(&mut self, now: Time) {
-        let job = self.attack.mining_job(&self.node);
-        self.miner = job.map(|job| AttackMiner::new(&job, HASH_RATE_PERCENT, now));
+        let job = self.attack.mining_job(self.node.state());
+        self.miner = job.map(|job| AttackMiner::new(&job, self.attack.hash_rate_percent(), now));
     }
 
     /// Passes the outputs of the wrapped node through the attack.
@@ -188,13 +225,8 @@ impl AdversarialNode {
     fn count_sent(&mut self, outputs: &mut [Output]) {
         for output in outputs {
             match output {
-                Output::Send { to, message, .. } => {
-                    let bytes = encoded_len(message) as u64;
-                    for connection in to {
-                        let sent = self.sent.get_or_default(*connection);
-                        *sent = (sent.0 + bytes, sent.1 + 1);
-                    }
-                }
+                Output::Send { to, message, .. } => self.count_message(to, message),
+                Output::SendDatagram { to, message, .. } => self.count_message(&[*to], message),
                 Output::Event(Event::TrafficStats { peers, .. }) => {
                     for peer in peers.iter_mut() {
                         let sent = self.sent.get(&ConnectionId(peer.connection)).copied();
@@ -206,6 +238,14 @@ impl AdversarialNode {
                 }
                 _ => {}
             }
+        }
+    }
+
+    fn count_message(&mut self, to: &[ConnectionId], message: &Message) {
+        let bytes = encoded_len(message) as u64;
+        for connection in to {
+            let sent = self.sent.get_or_default(*connection);
+            *sent = (sent.0 + bytes, sent.1 + 1);
         }
     }
 
@@ -245,7 +285,7 @@ impl AdversarialNode {
     }
 }
 
-impl NodeBehavior for AdversarialNode {
+impl<N: NodeBehavior> NodeBehavior for AdversarialNode<N> {
     fn start(&mut self, now: Time, out: &mut Vec<Output>) {
         let first = out.len();
         let mut outputs = Vec::new();
@@ -271,7 +311,7 @@ impl NodeBehavior for AdversarialNode {
     }
 
     fn state(&self) -> &State {
-        &self.node
+        self.node.state()
     }
 }
 

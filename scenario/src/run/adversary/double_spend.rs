@@ -5,6 +5,7 @@
 //! honest node does, but the driver mines on the attacker's own ledger. Every honest node of a cluster has this wrapper, so that
 //! users can make it attack.
 
+use crate::preset::AttackKind;
 use crate::run::node_factory::connect_block;
 use rumormill_node::chain::{Block, BlockId, KeyPair, Ledger, MiningJob, PaymentStatus, Transaction, Transfer, TxId};
 use rumormill_node::proto::{
@@ -27,20 +28,10 @@ pub(crate) struct Series {
     pub pause: Duration,
 }
 
-/// A node that makes these attempts from its start, and one for each [`Command::DoubleSpend`].
-pub(crate) fn wrapper(keys: KeyPair, series: Option<Series>) -> BehaviorWrapper {
+/// A node that makes these attempts from its start.
+pub(crate) fn wrapper(keys: KeyPair, series: Series) -> BehaviorWrapper {
     let keys = Arc::new(keys);
-    Arc::new(move |node| {
-        Box::new(DoubleSpender {
-            node,
-            has_attacked: series.is_some(),
-            keys: Arc::clone(&keys),
-            series,
-            paused: None,
-            race: None,
-            reported: BTreeSet::new(),
-        })
-    })
+    Arc::new(move |node| Box::new(DoubleSpender::new(node, Arc::clone(&keys), Some(series))))
 }
 
 /// An attempt after the victim was paid.
@@ -85,10 +76,13 @@ impl Race {
     }
 }
 
-struct DoubleSpender {
+/// Makes an attempt for each [`Command::DoubleSpend`], besides those of its series.
+pub(super) struct DoubleSpender {
     node: State,
     /// Most nodes never attack, and then no input has to look at the other fields.
     has_attacked: bool,
+    /// The attempt under way is that of a command, so observers have to be told when the node is honest again.
+    is_requested: bool,
     keys: Arc<KeyPair>,
     /// `None` while the node is honest.
     series: Option<Series>,
@@ -101,6 +95,37 @@ struct DoubleSpender {
 }
 
 impl DoubleSpender {
+    pub(super) const fn new(node: State, keys: Arc<KeyPair>, series: Option<Series>) -> Self {
+        Self {
+            node,
+            has_attacked: series.is_some(),
+            is_requested: false,
+            keys,
+            series,
+            paused: None,
+            race: None,
+            reported: BTreeSet::new(),
+        }
+    }
+
+    /// Ends the attempt that is under way, if there is one.
+    pub(super) fn give_up(&mut self, now: Time, out: &mut Vec<Output>) {
+        let Some(Series { attempt, .. }) = self.series.take() else { return };
+        if let Some(race) = self.race.take() {
+            out.push(race.event(DoubleSpendStage::GaveUp, &attempt, self.node.ledger()));
+            out.extend(race.public_tip.map(Output::Event));
+        }
+        self.renew_job(now, out);
+        self.report_end(out);
+    }
+
+    fn report_end(&mut self, out: &mut Vec<Output>) {
+        if self.is_requested && self.series.is_none() {
+            self.is_requested = false;
+            out.push(Output::Event(Event::Misbehaving { behavior: None }));
+        }
+    }
+
     /// The next payment of the node's account: to the victim, or as its rival back to that account.
     fn payment(&self, attempt: &DoubleSpend, is_rival: bool) -> Transaction {
         let (chain, from) = (self.node.ledger().spec().chain, self.node.id().account());
@@ -240,6 +265,8 @@ impl NodeBehavior for DoubleSpender {
             }
             Input::Command(Command::DoubleSpend(attempt)) => {
                 self.series = Some(Series { attempt, count: Some(1), pause: Duration::ZERO });
+                self.is_requested = true;
+                out.push(Output::Event(Event::Misbehaving { behavior: Some(AttackKind::DOUBLE_SPEND.to_owned()) }));
                 self.renew_job(now, out);
             }
             input if self.series.is_none() && self.reported.is_empty() => return self.node.handle(now, input, out),
@@ -249,6 +276,7 @@ impl NodeBehavior for DoubleSpender {
         // Whoever reads counters has no effect on what happens.
         if !is_reading {
             self.decide(now, out);
+            self.report_end(out);
         }
     }
 

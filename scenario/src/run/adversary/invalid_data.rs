@@ -20,7 +20,9 @@ fn job_with_excessive_reward(node: &State) -> MiningJob {
 }
 
 /// Mines blocks that pay their miner too much, and removes a transaction from blocks that it relays.
-pub(super) struct InvalidBlocks;
+pub(super) struct InvalidBlocks {
+    pub(super) hash_rate_percent: u64,
+}
 
 impl Attack for InvalidBlocks {
     fn on_output(&mut self, _context: &mut BehaviorContext<'_>, output: &mut Output) -> bool {
@@ -34,6 +36,10 @@ impl Attack for InvalidBlocks {
 
     fn mining_job(&self, node: &State) -> Option<MiningJob> {
         Some(job_with_excessive_reward(node))
+    }
+
+    fn hash_rate_percent(&self) -> u64 {
+        self.hash_rate_percent
     }
 
     fn on_block(&mut self, context: &mut BehaviorContext<'_>, block: Arc<Block>) {

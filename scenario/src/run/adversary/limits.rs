@@ -70,3 +70,10 @@ pub(super) const MAX_TARGETS: usize = 10_000;
 
 /// Announcements that a selfish miner keeps from its node: one of each peer for several blocks.
 pub(super) const MAX_HELD: usize = 10_000;
+
+/// Pings per second that a node spams each peer with at the user's request: five times what a peer tolerates, so that its reputation
+/// falls for a few seconds, and it is banned after about ten.
+pub(super) const REQUESTED_SPAM: u32 = 5_000;
+
+/// Hash rate for invalid blocks at the user's request, in percent of the network's. The user is waiting for the first one.
+pub(super) const REQUESTED_HASH_RATE_PERCENT: u64 = 300;

@@ -13,6 +13,7 @@ mod limits;
 mod selfish_mining;
 mod slow;
 mod spam;
+pub(super) mod switch;
 
 use crate::preset::AttackKind;
 use adversarial_node::{AdversarialNode, Attack};
@@ -44,8 +45,8 @@ fn attack(kind: &AttackKind, colluders: &ColluderIds, ids: &[NodeId]) -> Box<dyn
         AttackKind::Silent => Box::new(slow::Silent),
         AttackKind::Slow { delay } => Box::new(slow::Slow::new(Some(*delay))),
         AttackKind::SlowLoris => Box::new(slow::Slow::new(None)),
-        AttackKind::Spam { messages_per_second } => Box::new(spam::Spam { rate: *messages_per_second, bursts: 0 }),
-        AttackKind::InvalidBlocks => Box::new(invalid_data::InvalidBlocks),
+        AttackKind::Spam { messages_per_second } => Box::new(spam::Spam::mixed(*messages_per_second)),
+        AttackKind::InvalidBlocks => Box::new(invalid_data::InvalidBlocks { hash_rate_percent: limits::HASH_RATE_PERCENT }),
         AttackKind::InvalidTransactions => Box::new(invalid_data::InvalidTransactions),
         AttackKind::HeaderFlood => Box::new(headers::HeaderFlood::default()),
         AttackKind::WithheldBodies => Box::new(headers::WithheldBodies::default()),

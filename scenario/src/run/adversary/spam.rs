@@ -9,14 +9,25 @@ use rumormill_node::wire::Message;
 use std::sync::Arc;
 use std::time::Duration;
 
-/// Floods its peers with pings, requests, and announcements of transactions that do not exist.
+/// Floods its peers with messages.
 pub(super) struct Spam {
     /// Messages per second to each peer.
-    pub(super) rate: u32,
-    pub(super) bursts: u64,
+    rate: u32,
+    bursts: u64,
+    next_message: fn(&mut BehaviorContext<'_>) -> Message,
 }
 
 impl Spam {
+    /// Pings, requests, and announcements of transactions that do not exist.
+    pub(super) const fn mixed(rate: u32) -> Self {
+        Self { rate, bursts: 0, next_message: random_message }
+    }
+
+    /// Pings alone, which cost the same reputation, but hardly load the machine that runs both sides.
+    pub(super) const fn pings(rate: u32) -> Self {
+        Self { rate, bursts: 0, next_message: ping }
+    }
+
     /// The number of messages in the next burst. The remainder of the division comes in later bursts.
     fn next_burst_size(&mut self) -> u64 {
         let total = |bursts: u64| bursts * u64::from(self.rate) / u64::from(BURSTS_PER_SECOND);
@@ -43,15 +54,19 @@ fn random_message(context: &mut BehaviorContext<'_>) -> Message {
         // No `GetHeaders`: the wrapped node would penalize its peers for answers that it did not request.
         2 => Message::GetPeers,
         3 => Message::GetBlock { id: BlockId(context.random_bytes()) },
-        _ => Message::Ping { nonce: context.rng.next_u64(), time: 0 },
+        _ => ping(context),
     }
+}
+
+fn ping(context: &mut BehaviorContext<'_>) -> Message {
+    Message::Ping { nonce: context.rng.next_u64(), time: 0 }
 }
 
 impl Attack for Spam {
     fn on_deadline(&mut self, context: &mut BehaviorContext<'_>) {
         context.wake_at(context.now + Duration::from_secs(1) / BURSTS_PER_SECOND);
         for _ in 0..self.next_burst_size() {
-            let message = random_message(context);
+            let message = (self.next_message)(context);
             context.broadcast(message);
         }
     }

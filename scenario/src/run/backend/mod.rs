@@ -25,6 +25,7 @@ pub use sockets::SocketBackend;
 use crate::preset::traffic::Payment;
 use crate::preset::{DoubleSpend, EngineKind};
 use crate::state::Incident;
+use crate::state::model::Misconduct;
 use rumormill_node::capture::{Entry, Query, Scope};
 use rumormill_node::chain::{Hash256, NodeId};
 use rumormill_node::link::LinkConditions;
@@ -157,6 +158,14 @@ pub trait Backend {
 
     /// Creates a node with the next index. It does not run yet.
     fn add_node(&mut self) {}
+
+    /// Has an honest node misbehave from now on, also after a restart. `None` has it behave again, and give up any double spend.
+    ///
+    /// # Errors
+    /// Why the nodes of this backend can't do that.
+    fn set_misconduct(&mut self, _node: u32, _misconduct: Option<Misconduct>) -> Result<(), String> {
+        Err("the nodes of this run cannot be made to misbehave".to_owned())
+    }
 
     /// Has a node report counters. In a simulation, their events follow at once.
     fn read(&mut self, node: u32, counters: Counters) {

@@ -4,6 +4,7 @@ use super::{Backend, NodeAction};
 use crate::limits::MAX_MESHED;
 use crate::preset::{EngineKind, Settings, Uploads};
 use crate::run::node_factory::{NodeFactory, NodePlan};
+use crate::state::model::Misconduct;
 use crate::values::units::UNLIMITED;
 use rumormill_node::capture::{Entry, Query};
 use rumormill_node::chain::{Hash256, NodeId};
@@ -42,7 +43,7 @@ impl SimulationBackend {
         let mut backend = Self {
             start: simulation.now(),
             simulation,
-            factory: factory.clone(),
+            factory: factory.for_another_run(),
             stores: Vec::new(),
             #[cfg(feature = "tcp")]
             requests: Default::default(),
@@ -152,6 +153,12 @@ impl Backend for SimulationBackend {
         simulation.set_behavior(place, behavior);
         #[cfg(feature = "tcp")]
         self.clients.insert(index, self.requests.client(place, self.factory.id(index)));
+    }
+
+    fn set_misconduct(&mut self, node: u32, misconduct: Option<Misconduct>) -> Result<(), String> {
+        self.factory.switchboard.set(node, misconduct);
+        // Any command makes the node look.
+        self.control(node, NodeAction::Command(Command::Read(Counters::Traffic)))
     }
 
     fn read(&mut self, node: u32, counters: Counters) {

@@ -10,11 +10,12 @@ use crate::measure::total_resident_memory;
 use crate::preset::{EngineKind, Preset};
 use crate::run::node_factory::NodeFactory;
 use crate::state::Incident;
+use crate::state::model::Misconduct;
 use rumormill_node::capture::{Entry, Query, Scope};
 use rumormill_node::chain::NodeId;
 use rumormill_node::link::LinkConditions;
 use rumormill_node::net::Workers;
-use rumormill_node::proto::{Command, EventSink, ProtocolFactories, Time};
+use rumormill_node::proto::{Command, Counters, EventSink, ProtocolFactories, Time};
 use rumormill_node::store::SharedStore;
 use std::collections::BTreeMap;
 use std::net::{Ipv4Addr, SocketAddr};
@@ -283,6 +284,17 @@ impl Backend for SocketBackend {
             self.stores.push(storage.store.clone());
             all.borrow_mut().push(storage);
         }
+    }
+
+    fn set_misconduct(&mut self, node: u32, misconduct: Option<Misconduct>) -> Result<(), String> {
+        // Only the nodes of this process have clients.
+        if self.clients.is_empty() {
+            return Err("nodes in separate processes cannot be made to misbehave: omit --processes".to_owned());
+        }
+
+        self.factory.switchboard.set(node, misconduct);
+        // Any command makes the node look.
+        self.control(node, NodeAction::Command(Command::Read(Counters::Traffic)))
     }
 
     fn captured(&mut self, node: u32, query: Query) -> Option<Vec<Entry>> {

@@ -24,11 +24,14 @@ pub(super) struct Edits {
     pub(super) removed_links: BTreeSet<(u32, u32)>,
     /// Changed hashes per second.
     pub(super) hash_rates: BTreeMap<u32, u64>,
+    /// Those of the nodes whose mining the user has stopped, from before that.
+    pub(super) rates_before_stop: BTreeMap<u32, u64>,
     planned_rates: Vec<u64>,
-    has_proof_of_work: bool,
+    pub(super) block_time: Duration,
+    pub(super) has_proof_of_work: bool,
     /// A chain without miners has proofs of work too.
-    mines_on_request: bool,
-    adversaries: BTreeSet<u32>,
+    pub(super) mines_on_request: bool,
+    pub(super) adversaries: BTreeSet<u32>,
     pub(super) added_links: LinkConditions,
 }
 
@@ -39,7 +42,9 @@ impl Edits {
             removed_nodes: BTreeSet::new(),
             removed_links: BTreeSet::new(),
             hash_rates: BTreeMap::new(),
+            rates_before_stop: BTreeMap::new(),
             planned_rates: plan.hash_rates.clone(),
+            block_time: plan.block_time,
             has_proof_of_work: plan.has_proof_of_work,
             mines_on_request: plan.has_proof_of_work || plan.block_time.is_zero(),
             adversaries: plan.adversaries.clone(),
@@ -47,8 +52,19 @@ impl Edits {
         }
     }
 
-    fn hash_rate(&self, node: u32) -> u64 {
+    pub(super) fn hash_rate(&self, node: u32) -> u64 {
         self.hash_rates.get(&node).or(self.planned_rates.get(node as usize)).copied().unwrap_or(0)
+    }
+
+    /// The hashes per second with which a node takes up mining again; `None` if it has never mined.
+    pub(super) fn usual_rate(&self, node: u32) -> Option<u64> {
+        self.rates_before_stop.get(&node).or(self.planned_rates.get(node as usize)).copied().filter(|rate| *rate > 0)
+    }
+
+    /// `None` if the plan has no miners.
+    pub(super) fn mean_planned_rate(&self) -> Option<u64> {
+        let miners = self.planned_rates.iter().filter(|rate| **rate > 0).count() as u64;
+        self.planned_rates.iter().sum::<u64>().checked_div(miners)
     }
 
     /// What a node that has started has to be told.
@@ -60,7 +76,7 @@ impl Edits {
     }
 }
 
-fn mine(node: u32, tries_per_second: u64) -> Action {
+pub(super) fn mine(node: u32, tries_per_second: u64) -> Action {
     Action::Control(node, NodeAction::Command(Command::Mine((tries_per_second > 0).then_some(Mining { tries_per_second }))))
 }
 

@@ -5,11 +5,16 @@
 //! Random faults and traffic have exponentially distributed intervals, drawn from the seed of the run.
 
 mod edits;
+mod interventions;
+mod mining;
 mod network_state;
 mod random;
 mod restore;
 mod status;
 mod traffic;
+mod ways_back;
+
+pub(super) use ways_back::WayBack;
 
 #[cfg(test)]
 mod tests;
@@ -20,6 +25,7 @@ use crate::measure::PastFault;
 use crate::preset::{Fault, Plan, TimedFault, TimelineEntry};
 use crate::values::{NameTable, Selection, connects, format_duration};
 use edits::Edits;
+use interventions::Interventions;
 use network_state::{NetworkState, links_with_faults, nodes_with_faults};
 use random::RandomFaults;
 use rumormill_node::link::LinkConditions;
@@ -28,6 +34,7 @@ use std::cell::OnceCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 use traffic::Traffic;
+use ways_back::Step;
 
 /// A fault that has begun and not ended.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -76,8 +83,11 @@ pub struct FaultScheduler {
     manual: Vec<TimelineEntry>,
     /// The faults of the timeline that the user has undone, with the duration that they had.
     undone: Vec<TimelineEntry>,
-    /// Whether the user has undone a random fault, or that of an entry with `when`.
-    pub(super) has_undone_unscheduled: bool,
+    /// The user's changes that a preset cannot contain, in words.
+    pub(super) omitted: BTreeSet<&'static str>,
+    interventions: Interventions,
+    /// The user's changes other than faults, the latest last.
+    steps: Vec<Step>,
     /// The faults of entries with `when` that have begun.
     triggered: Vec<TimelineEntry>,
     history: Vec<PastFault>,
@@ -116,7 +126,9 @@ impl FaultScheduler {
             edits: Edits::new(plan),
             manual: Vec::new(),
             undone: Vec::new(),
-            has_undone_unscheduled: false,
+            omitted: BTreeSet::new(),
+            interventions: Interventions::default(),
+            steps: Vec::new(),
             triggered: Vec::new(),
             history: Vec::new(),
             begun: Vec::new(),
@@ -179,7 +191,7 @@ impl FaultScheduler {
         let expiry = self.active.iter().filter_map(|active| active.entry.end()).min();
         let entry = self.timeline.get(self.next_entry).map(|entry| entry.at);
         let new = [entry, self.random.next_due()].map(|due| due.filter(|_| !self.is_in_grace_period));
-        new.into_iter().chain([expiry, self.traffic.next_due()]).flatten().min()
+        new.into_iter().chain([expiry, self.interventions.next_due(), self.traffic.next_due()]).flatten().min()
     }
 
     /// Processes everything that is due, in order of time.
@@ -188,6 +200,7 @@ impl FaultScheduler {
             for active in self.end_faults(at, |active| active.entry.end().is_some_and(|end| end <= at)) {
                 self.messages.push(format!("fault #{} ended: {}", active.number, active.entry.fault.kind.named(&self.names)));
             }
+            self.expire_interventions(at);
             while !self.is_in_grace_period
                 && let Some(entry) = self.timeline.get(self.next_entry).filter(|entry| entry.at <= at).cloned()
             {
@@ -231,6 +244,16 @@ impl FaultScheduler {
     /// # Errors
     /// A message for the user if it would have no effect.
     pub fn inject(&mut self, elapsed: Duration, fault: Fault, duration: Option<Duration>) -> Result<String, String> {
+        let way_back = self.way_back(&fault);
+        let description = self.begin_manual(elapsed, fault, duration)?;
+        if let Some(way_back) = way_back {
+            self.remember(way_back);
+        }
+        Ok(description)
+    }
+
+    /// The same for a fault that is a part of another change, or takes one back.
+    fn begin_manual(&mut self, elapsed: Duration, fault: Fault, duration: Option<Duration>) -> Result<String, String> {
         self.check(&fault)?;
         let mut entry = TimelineEntry { at: elapsed, fault: TimedFault { kind: fault, duration } };
         if entry.fault.kind.is_edit() && duration.is_some() {
@@ -287,17 +310,28 @@ impl FaultScheduler {
     /// # Errors
     /// A message for the user if there is no such fault.
     pub fn undo(&mut self, elapsed: Duration, number: Option<u32>) -> Result<String, String> {
-        let latest = self.active.last().map(|active| active.number);
-        let number = number.or(latest).ok_or("no fault is active: there is nothing to undo")?;
+        let number = number.or(self.latest_number()).ok_or("no fault is active: there is nothing to undo")?;
+        if let Some(text) = self.end_intervention(elapsed, number) {
+            return Ok(format!("undid fault #{number}: {text}"));
+        }
         match self.undo_faults(elapsed, |active| active.number == number).pop() {
             Some(ended) => Ok(format!("undid fault #{number}: {}", ended.entry.fault.kind.named(&self.names))),
             None => Err(format!("fault #{number} is not active: choose one from the list of faults")),
         }
     }
 
+    /// The number of the latest active fault.
+    fn latest_number(&self) -> Option<u32> {
+        self.active.last().map(|active| active.number).max(self.interventions.numbers().max())
+    }
+
     /// Ends all faults. Returns how many there were.
     pub fn undo_all(&mut self, elapsed: Duration) -> usize {
-        self.undo_faults(elapsed, |_| true).len()
+        let interventions: Vec<u32> = self.interventions.numbers().collect();
+        for number in &interventions {
+            self.end_intervention(elapsed, *number);
+        }
+        interventions.len() + self.undo_faults(elapsed, |_| true).len()
     }
 
     /// Ends these faults at the user's command, and returns them.
@@ -308,7 +342,7 @@ impl FaultScheduler {
                 let fault = TimedFault { kind: entry.fault.kind.clone(), duration: Some(at.saturating_sub(entry.at)) };
                 self.undone.push(TimelineEntry { at: entry.at, fault });
             } else {
-                self.has_undone_unscheduled = true;
+                self.omitted.insert("the early end of faults that have no fixed time");
             }
         }
         ended

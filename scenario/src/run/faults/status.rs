@@ -46,7 +46,9 @@ impl FaultScheduler {
                 until: entry.end(),
             }
         };
-        self.active.iter().map(line).collect()
+        let mut lines: Vec<_> = self.active.iter().map(line).chain(self.intervention_lines()).collect();
+        lines.shared_sort_by_key(|line| line.number);
+        lines
     }
 
     /// Why a killed node is down.

@@ -22,6 +22,7 @@ mod lasting;
 mod message_limits;
 mod network;
 mod payments;
+mod play;
 mod save;
 mod slow_start;
 mod story;

@@ -30,6 +30,7 @@ mod problem;
 mod recent_event;
 mod relay;
 mod reputation;
+mod run_command;
 mod sequence;
 mod sync_status;
 
@@ -57,6 +58,7 @@ pub use rumormill_node::capture::Frame;
 pub use rumormill_node::chain::{AccountId, ChainId, PaymentStatus, Rival, Transfer, TxId};
 pub use rumormill_node::link::LinkConditions;
 pub use rumormill_node::proto::{DialState, Direction, KindTraffic, Obstacle, ProtocolValue, Reachability, SyncPhase, Time};
+pub use run_command::{Misconduct, RunCommand};
 pub use sequence::{Delivery, Mark, NodeValues, Sequence, SequenceEntry, SequenceMessage, SequenceRow};
 pub use sync_status::SyncStatus;
 
@@ -510,7 +512,7 @@ pub struct FaultLine {
     /// Shown to the user; unique within a run.
     pub number: u32,
     pub kind: FaultKind,
-    /// The nodes that it kills, pauses or cuts off from others; empty for other kinds.
+    /// The nodes that it kills, pauses, cuts off from others, or has misbehave; empty for other kinds.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub nodes: Vec<u32>,
     /// `loss 20% n5 -> n6`

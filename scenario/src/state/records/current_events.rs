@@ -111,6 +111,7 @@ impl CurrentEvents {
                     | Event::Balances { .. }
                     | Event::Mining { .. }
                     | Event::MiningChanged { .. }
+                    | Event::Misbehaving { .. }
                     | Event::ChainStalled { .. }
                     | Event::Sync { .. }
                     | Event::Downloads { .. }

@@ -7,6 +7,7 @@ use crate::preset::{AttackKind, NodeRole};
 use crate::state::model::{Node, NodeState};
 use rumormill_node::chain::NodeId;
 use rumormill_node::proto::Event;
+use rumormill_node::util::sanitize;
 use serde::{Deserialize, Serialize};
 use std::net::SocketAddr;
 
@@ -26,6 +27,9 @@ pub(crate) struct Lifecycle {
     is_paused: bool,
     is_removed: bool,
     lacks_history: bool,
+    /// What an otherwise honest node does at the moment.
+    #[serde(default)]
+    misconduct: Option<String>,
 }
 
 impl Lifecycle {
@@ -45,8 +49,9 @@ impl Lifecycle {
                 };
             }
             Event::Listening { address } => self.address = Some(Formatted::new(*address)),
-            // Any miner can begin one.
-            Event::DoubleSpend { .. } if self.adversary.is_none() => self.adversary = Some(AttackKind::DOUBLE_SPEND.to_owned()),
+            Event::Misbehaving { behavior } => self.misconduct = behavior.as_deref().map(sanitize),
+            // The recordings of earlier releases have only this.
+            Event::DoubleSpend { .. } => self.misconduct = Some(AttackKind::DOUBLE_SPEND.to_owned()),
             _ => {}
         }
     }
@@ -67,6 +72,7 @@ impl Lifecycle {
         self.set_state(at, NodeState::Down);
         self.reason = Some(reason.to_owned());
         self.is_silent = false;
+        self.misconduct = None;
     }
 
     /// The node is down only as far as its watcher can tell.
@@ -126,7 +132,11 @@ impl Lifecycle {
     }
 
     pub(crate) fn hides_blocks(&self) -> bool {
-        self.adversary.as_deref().is_some_and(AttackKind::hides_blocks)
+        self.behavior().is_some_and(AttackKind::hides_blocks)
+    }
+
+    fn behavior(&self) -> Option<&str> {
+        self.adversary.as_deref().or(self.misconduct.as_deref())
     }
 
     /// `state` is the node's state at `now`, which may have changed since the last tick.
@@ -134,7 +144,7 @@ impl Lifecycle {
         node.id = self.id.as_ref().map(Formatted::output).unwrap_or_default();
         node.address = self.address.as_ref().map(Formatted::output).unwrap_or_default();
         node.group.clone_from(&self.group);
-        node.adversary.clone_from(&self.adversary);
+        node.adversary = self.behavior().map(str::to_owned);
         node.state = state;
         node.state_since = if state == self.state { self.state_since.output() } else { now.output() };
         node.started_at = self.started_at.output();

@@ -50,7 +50,7 @@ pub fn level(event: &Event, sync_target: u64) -> Option<(LogLevel, &'static str)
         Event::TransactionRejected { .. } => (Warn, "pool"),
         Event::Payment { status, is_kept, is_received, .. } => (payment_level(status, *is_kept, *is_received), "payments"),
         Event::Published { .. } | Event::Dropped { .. } => (Debug, "relay"),
-        Event::DoubleSpend { .. } => (Warn, "attack"),
+        Event::DoubleSpend { .. } | Event::Misbehaving { .. } => (Warn, "attack"),
         Event::Custom { .. } | Event::Delivery { .. } => (Info, "protocol"),
         Event::Finalized { .. } => (Info, "chain"),
         Event::DecisionRefused { .. } => (Warn, "protocol"),
@@ -189,6 +189,8 @@ pub fn describe(event: &Event, names: &Names, peer_name: &dyn Fn(ConnectionId) -
         Event::DoubleSpend { stage, victim, amount, secret, public, .. } => {
             describe_double_spend(*stage, &names.account(victim), *amount, *secret, *public)
         }
+        Event::Misbehaving { behavior: Some(behavior) } => format!("misbehaves: {behavior}"),
+        Event::Misbehaving { behavior: None } => "behaves again".to_owned(),
         Event::Custom { protocol, text } => format!("{protocol}: {}", names.replace_known_ids(&text.replace('\t', "    "))),
         Event::Agreed { protocol, key, value } => {
             names.replace_known_ids(&format!("{protocol}: all nodes must agree that {key} is {value}"))

@@ -1,0 +1,340 @@
+//! What a user can do to a running cluster beyond the faults of a preset.
+
+use crate::limits::MAX_MISCONDUCT;
+use crate::preset::{BUILT_IN, DoubleSpend, Fault, Plan, Preset};
+use crate::recording::{Player, Reader};
+use crate::run::save::MAX_NAME;
+use crate::run::{CommandRequest, LiveSimulation, Readers, RunSettings, Scenario, SocketBackend};
+use crate::state::model::{LogLevel, Misconduct, Node, PaymentStatus, RunCommand, Snapshot, UserCommand};
+use rumormill_node::net::Workers;
+use rumormill_node::proto::{Event, ProtocolFactories};
+use std::rc::Rc;
+use std::sync::{Arc, mpsc};
+use std::time::{Duration, Instant};
+use strum::VariantArray;
+
+const SECOND: Duration = Duration::from_secs(1);
+
+fn ring() -> Preset {
+    let (name, text) = BUILT_IN.iter().find(|(name, _)| *name == "ring-8").unwrap();
+    Preset::parse(name, text).unwrap()
+}
+
+/// The default cluster in a simulation.
+struct Game {
+    run: LiveSimulation,
+    now: Arc<Snapshot>,
+}
+
+impl Game {
+    fn after(seconds: u32) -> Self {
+        let mut run = LiveSimulation::start(ring(), None, Rc::new(|_, _| "saved".to_owned()));
+        let now = run.snapshot(Duration::ZERO);
+        let mut game = Self { run, now };
+        game.wait(seconds * SECOND);
+        game
+    }
+
+    fn wait(&mut self, time: Duration) {
+        self.run.skip_to(self.now.clock.elapsed + time);
+        while self.run.is_skipping() {
+            self.run.turn();
+        }
+        self.now = self.run.snapshot(time);
+    }
+
+    #[track_caller]
+    fn within(&mut self, seconds: u32, holds: impl Fn(&Snapshot) -> bool) {
+        for _ in 0..4 * seconds {
+            self.wait(SECOND / 4);
+            if holds(&self.now) {
+                return;
+            }
+        }
+        panic!("not within {seconds} s: {:#?}", self.now.events.iter().map(|event| &event.text).collect::<Vec<_>>());
+    }
+
+    /// Returns the answer.
+    fn send(&mut self, command: impl Into<RunCommand>) -> String {
+        self.run.execute(command.into());
+        self.now = self.run.snapshot(Duration::ZERO);
+        self.now.notice.clone().unwrap().1
+    }
+
+    fn inject(&mut self, fault: Fault) -> String {
+        self.send(UserCommand::inject(fault, None))
+    }
+
+    /// A moment later, the hashes per second of each node.
+    fn speeds(&mut self) -> Vec<u64> {
+        self.wait(SECOND / 4);
+        self.now.nodes.iter().map(|node| node.mining.map_or(0, |mining| mining.tries_per_second)).collect()
+    }
+}
+
+fn misbehave(how: Misconduct, seconds: u32) -> RunCommand {
+    RunCommand::Misbehave { node: 3, how, duration: seconds * SECOND }
+}
+
+fn bans(snapshot: &Snapshot) -> usize {
+    snapshot.nodes.iter().map(|node| node.bans.len()).sum()
+}
+
+fn is_whole(snapshot: &Snapshot) -> bool {
+    let is_well = |node: &Node| node.peers.len() == 2 && node.adversary.is_none() && node.tip == snapshot.nodes[0].tip;
+    snapshot.nodes.iter().all(is_well) && bans(snapshot) == 0
+}
+
+#[test]
+fn node_is_banned_for_each_misconduct_and_rejoins_at_once_every_time() {
+    let mut game = Game::after(20);
+    // From the third ban on, it would have to wait ten minutes.
+    for how in Misconduct::VARIANTS.iter().chain(Misconduct::VARIANTS) {
+        game.send(misbehave(*how, 120));
+        game.within(1, |now| now.nodes[3].adversary.as_deref() == Some(how.into_str()));
+        assert_eq!(game.now.faults[0].nodes, [3]);
+
+        game.within(30, |now| bans(now) == 2);
+        assert!(game.now.nodes.iter().flat_map(|node| &node.bans).all(|ban| ban.name == "n3"));
+
+        game.send(RunCommand::Behave(3));
+        game.within(2, |now| now.nodes[3].peers.len() == 2 && bans(now) == 0);
+        game.within(30, is_whole);
+    }
+
+    let mined = game.now.nodes[3].blocks_mined;
+    game.within(300, |now| now.nodes[3].blocks_mined > mined);
+}
+
+#[test]
+fn misconduct_ends_by_itself_and_outlasts_a_restart() {
+    let mut game = Game::after(5);
+    game.send(misbehave(Misconduct::ForgedPayments, 20));
+    game.inject(Fault::Restart(3.into()));
+    game.within(15, |now| bans(now) == 2);
+
+    game.within(20, |now| now.faults.is_empty());
+    game.within(2, |now| now.nodes[3].peers.len() == 2);
+    game.within(30, is_whole);
+}
+
+#[test]
+fn ban_for_a_block_that_arrives_after_the_misconduct_is_lifted_too() {
+    let mut game = Game::after(20);
+    let slow = crate::values::LinkChange::latency(2 * SECOND);
+    game.send(UserCommand::inject(Fault::Link { change: slow, from: 3.into(), to: 4.into(), one_way: true }, None));
+    game.send(misbehave(Misconduct::InvalidBlocks, 120));
+    game.within(30, |now| bans(now) == 1);
+
+    game.send(RunCommand::Behave(3));
+    game.wait(4 * SECOND);
+    assert!(game.now.logs.iter().any(|line| line.node == Some(4) && line.text.starts_with("banned n3")));
+    assert_eq!(bans(&game.now), 0);
+}
+
+#[test]
+fn misconduct_is_bounded_and_refused_with_a_reason() {
+    let mut game = Game::after(1);
+    let longest = MAX_MISCONDUCT.as_secs() as u32;
+    assert_eq!(game.send(misbehave(Misconduct::Spam, longest)), "fault #1: n3 spams its peers for 1h");
+    assert_eq!(game.send(misbehave(Misconduct::Spam, 1)), "n3 is already misbehaving: undo fault #1 first");
+
+    game.send(UserCommand::ClearFaults);
+    assert_eq!(game.send(misbehave(Misconduct::Spam, longest + 1)), "fault #2: n3 spams its peers for 1h (the limit)");
+    game.send(UserCommand::Undo(None));
+    assert_eq!(game.now.faults, []);
+
+    assert_eq!(game.send(RunCommand::Behave(3)), "you haven't made n3 misbehave");
+    assert!(game.send(misbehave(Misconduct::Spam, 0)).starts_with("the duration is 0"));
+    game.inject(Fault::Kill(3.into()));
+    assert!(game.send(misbehave(Misconduct::Spam, 1)).starts_with("n3 is down"));
+    assert!(game.send(RunCommand::Misbehave { node: 8, how: Misconduct::Spam, duration: SECOND }).starts_with("there is no n8"));
+}
+
+#[test]
+fn replay_shows_the_misconduct() {
+    let mut game = Game::after(5);
+    game.run.record();
+    game.send(misbehave(Misconduct::ForgedPayments, 10));
+    game.wait(20 * SECOND);
+
+    let recording: Arc<[u8]> = game.run.take_recording().into();
+    let mut player = Player::new(|| Reader::from_bytes(Arc::clone(&recording)), LogLevel::Info).unwrap();
+    player.seek(14 * SECOND).unwrap();
+    let during = player.snapshot();
+    assert_eq!(during.nodes[3].adversary.as_deref(), Some("forged-payments"));
+    assert_eq!(during.faults[0].text, "n3 forges payments");
+    assert_eq!(bans(&during), 2);
+
+    player.seek(24 * SECOND).unwrap();
+    assert_eq!(player.snapshot().nodes[3].adversary, None);
+}
+
+#[test]
+fn node_on_sockets_is_banned_and_rejoins() {
+    let runtime = tokio::runtime::Runtime::new().unwrap();
+    let preset = ring();
+    let workers = Workers::new(1);
+    let mut backend = SocketBackend::in_process(&preset, ProtocolFactories::default(), workers, runtime.handle().clone());
+    let (sender, events) = mpsc::channel();
+    let settings = RunSettings { readers: Readers { observers: true, ..Readers::default() }, ..RunSettings::default() };
+    let scenario = Scenario::new(&mut backend, &Plan::new(&preset)).settings(settings);
+    let mut runner = scenario.sink(Arc::new(move |event| drop(sender.send(event)))).into_runner();
+    runner.start();
+
+    let mut send_and_await = |command: RunCommand, is_awaited: &mut dyn FnMut(&Event) -> bool| {
+        runner.handle_command(CommandRequest::from(command));
+        let start = Instant::now();
+        while !events.try_iter().any(|event| event.node == 2 && is_awaited(&event.event)) {
+            assert!(start.elapsed() < 120 * SECOND);
+            std::thread::sleep(runner.turn().unwrap());
+        }
+    };
+    send_and_await(misbehave(Misconduct::ForgedPayments, 600), &mut |event| matches!(event, Event::Banned { .. }));
+    send_and_await(RunCommand::UndoLatest, &mut |event| matches!(event, Event::NewPeer { .. }));
+}
+
+fn double_spend(share: u32) -> RunCommand {
+    RunCommand::DoubleSpend { attacker: 3, attempt: DoubleSpend { give_up: 6, ..DoubleSpend::against(2) }, share }
+}
+
+fn has_reversal(snapshot: &Snapshot) -> bool {
+    snapshot.payments.iter().any(|payment| matches!(payment.status, PaymentStatus::Reversed { .. }))
+}
+
+#[test]
+fn double_spend_borrows_its_hash_power_and_returns_it() {
+    let mut game = Game::after(20);
+    let before = game.speeds();
+    game.send(double_spend(750_000));
+    assert_eq!(game.speeds()[3], 3 * (before.iter().sum::<u64>() - before[3]));
+    assert!(game.now.nodes[3].spends_twice());
+
+    game.within(60, has_reversal);
+    game.within(1, |now| now.faults.is_empty());
+    assert_eq!(game.speeds(), before);
+    game.within(10, is_whole);
+}
+
+#[test]
+fn double_spend_ends_when_it_is_undone_or_its_attacker_dies() {
+    for end in [RunCommand::UndoLatest, UserCommand::inject(Fault::Restart(3.into()), None).into()] {
+        let mut game = Game::after(20);
+        let before = game.speeds();
+        let attempt = DoubleSpend { confirmations: 20, ..DoubleSpend::against(2) };
+        game.send(RunCommand::DoubleSpend { attacker: 3, attempt, share: 750_000 });
+        game.within(30, |now| now.chain.iter().any(|block| block.is_secret));
+
+        game.send(end);
+        game.within(1, |now| now.faults.is_empty());
+        assert_eq!(game.speeds(), before);
+        game.within(10, is_whole);
+        assert!(!has_reversal(&game.now));
+    }
+}
+
+#[test]
+fn double_spend_without_coins_ends_too() {
+    let mut game = Game::after(5);
+    game.inject(Fault::Add { node: 8, to: 0.into() });
+    game.wait(SECOND);
+    game.send(RunCommand::DoubleSpend { attacker: 8, attempt: DoubleSpend::against(0), share: 750_000 });
+
+    game.within(30, |now| now.faults.is_empty());
+    assert_eq!(game.speeds()[8], 0);
+}
+
+#[test]
+fn links_of_a_newcomer_are_slow_until_it_has_caught_up() {
+    let mut game = Game::after(45);
+    game.send(RunCommand::AddSlowly { to: 0.into(), bandwidth: 2_000 });
+    game.wait(3 * SECOND);
+    assert!((1..game.now.nodes[0].height).contains(&game.now.nodes[8].height), "{}", game.now.nodes[8].height);
+    assert_eq!(game.now.faults.len(), 1);
+
+    game.within(20, |now| now.faults.is_empty());
+    assert!(game.now.nodes[8].lag <= 1);
+}
+
+#[test]
+fn mining_stops_and_starts_at_the_speed_that_it_had() {
+    let mut game = Game::after(5);
+    game.inject(Fault::Add { node: 8, to: 0.into() });
+    game.inject(Fault::HashPower { share: 500_000, node: 1 });
+    let before = game.speeds();
+
+    assert_eq!(game.send(RunCommand::Mining { node: None, is_on: false }), "all miners stop mining");
+    assert_eq!(game.send(RunCommand::Mining { node: Some(1), is_on: false }), "n1 isn't mining");
+    game.inject(Fault::Restart(2.into()));
+    assert_eq!(game.speeds(), [0; 9]);
+
+    game.send(RunCommand::Mining { node: None, is_on: true });
+    assert_eq!(game.speeds(), before);
+    game.send(RunCommand::Mining { node: Some(8), is_on: true });
+    assert_eq!(game.speeds()[8], before[0]);
+}
+
+#[test]
+fn undo_takes_back_changes_and_faults_in_reverse_order() {
+    let mut game = Game::after(5);
+    let before = game.speeds();
+    game.inject(Fault::HashPower { share: 500_000, node: 1 });
+    game.inject(Fault::Kill(6.into()));
+    game.inject(Fault::Connect { from: 0, to: 4 });
+    game.inject(Fault::Unlink { from: 0, to: 1 });
+    game.send(RunCommand::Mining { node: None, is_on: false });
+    for _ in 0..3 {
+        game.send(UserCommand::Publish(0));
+    }
+    game.wait(SECOND);
+
+    let answers: Vec<String> = (0..7).map(|_| game.send(RunCommand::UndoLatest)).collect();
+    let expected = [
+        "can't undo that: a message that is out stays out, but changes nothing. Undo again for what came before",
+        "undid the last change: all nodes have their earlier hash power",
+        "undid the last change: link n0 and n1",
+        "undid the last change: unlink n0 and n4",
+        "undid fault #1: kill n6",
+        "undid the last change: n1 has its earlier hash power",
+        "no fault is active: there is nothing to undo",
+    ];
+    assert_eq!(answers, expected);
+    assert_eq!(game.speeds(), before);
+    game.within(30, is_whole);
+}
+
+#[test]
+fn undo_of_earlier_releases_still_skips_lasting_changes() {
+    let mut game = Game::after(1);
+    game.inject(Fault::Kill(6.into()));
+    game.inject(Fault::Connect { from: 0, to: 4 });
+    assert_eq!(game.send(UserCommand::Undo(None)), "undid fault #1: kill n6");
+}
+
+#[test]
+fn only_the_latest_hundred_changes_can_be_undone() {
+    let mut game = Game::after(1);
+    for share in 1..=101 {
+        game.inject(Fault::HashPower { share: share * 1_000, node: 1 });
+    }
+    let undone = (0..102).filter(|_| game.send(RunCommand::UndoLatest).starts_with("undid")).count();
+    assert_eq!(undone, 100);
+}
+
+#[test]
+fn save_takes_a_name_and_says_what_it_has_left_out() {
+    let mut game = Game::after(1);
+    game.inject(Fault::Kill(6.into()));
+    let save = |name: &str| RunCommand::SaveAs(name.to_owned());
+    assert_eq!(game.send(save("demo")), "this run chooses the name itself: save it without one");
+
+    game.run.on_save_as(Rc::new(|_, changes, name| format!("{} as {name:?}", changes.len())));
+    assert_eq!(game.send(save("demo.toml")), "1 as Some(\"demo\")");
+    assert!(game.send(save(&"a".repeat(MAX_NAME))).starts_with("1 as"));
+    for name in ["", "../demo", "a/b", "a\\b", ".demo", "-demo", "a b", &"a".repeat(MAX_NAME + 1)] {
+        assert!(game.send(save(name)).starts_with("nothing was saved"), "{name}");
+    }
+
+    game.send(misbehave(Misconduct::Spam, 5));
+    assert_eq!(game.send(UserCommand::SavePreset), "1 as None; without the misbehavior of nodes");
+}
