@@ -62,6 +62,11 @@ impl FaultScheduler {
     }
 
     pub(super) fn set_hash_rate(&mut self, at: Duration, node: u32, tries: u64) {
+        // A way back may concern a node that has been removed since.
+        if !self.should_run.contains(&node) {
+            return;
+        }
+
         self.actions.push(mine(node, tries));
         if !self.note_hash_rate(at, node, tries) {
             self.omitted.insert("the speed of a miner that has nearly all hash power");

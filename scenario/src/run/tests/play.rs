@@ -121,6 +121,8 @@ fn misconduct_ends_by_itself_and_outlasts_a_restart() {
 #[test]
 fn ban_for_a_block_that_arrives_after_the_misconduct_is_lifted_too() {
     let mut game = Game::after(20);
+    // A block that has lost a race is never validated.
+    game.send(RunCommand::Mining { node: None, is_on: false });
     let slow = crate::values::LinkChange::latency(2 * SECOND);
     game.send(UserCommand::inject(Fault::Link { change: slow, from: 3.into(), to: 4.into(), one_way: true }, None));
     game.send(misbehave(Misconduct::InvalidBlocks, 120));
@@ -128,7 +130,8 @@ fn ban_for_a_block_that_arrives_after_the_misconduct_is_lifted_too() {
 
     game.send(RunCommand::Behave(3));
     game.wait(4 * SECOND);
-    assert!(game.now.logs.iter().any(|line| line.node == Some(4) && line.text.starts_with("banned n3")));
+    let log: Vec<_> = game.now.logs.iter().filter(|line| line.node == Some(4)).map(|line| &line.text).collect();
+    assert!(log.iter().any(|text| text.starts_with("banned n3")), "{log:#?}");
     assert_eq!(bans(&game.now), 0);
 }
 

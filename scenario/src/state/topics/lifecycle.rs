@@ -27,8 +27,8 @@ pub(crate) struct Lifecycle {
     is_paused: bool,
     is_removed: bool,
     lacks_history: bool,
-    /// What an otherwise honest node does at the moment.
-    #[serde(default)]
+    /// What an otherwise honest node does at the moment. Only a single node has a history, and that never misbehaves.
+    #[serde(skip)]
     misconduct: Option<String>,
 }
 
