@@ -8,7 +8,7 @@ use crate::output::standard::{Backpressure, Printer, abandon_terminal};
 use crate::output::write_stderr;
 use crate::shutdown::{Reason, Shutdown};
 use rumormill_node::util::lock;
-use rumormill_scenario::state::model::{LogLevel, UserCommand};
+use rumormill_scenario::state::model::{LogLevel, RunCommand};
 use rumormill_scenario::state::{Format, LineTime, Lines, Names, RunInfo};
 use rumormill_ui::{GlyphSet, Options, ThemeName};
 use std::io::{self, IsTerminal, Write};
@@ -169,7 +169,7 @@ pub(crate) fn start_dashboard(
     slot: SnapshotSlot,
     shutdown: Shutdown,
     guard: Sender<()>,
-    on_command: impl Fn(UserCommand) + Send + 'static,
+    on_command: impl Fn(RunCommand) + Send + 'static,
 ) -> io::Result<()> {
     let draw = move || {
         let mut drawn = None;
@@ -177,7 +177,7 @@ pub(crate) fn start_dashboard(
             let snapshot = lock(&slot).clone();
             (drawn.replace(snapshot.generation) != Some(snapshot.generation)).then_some(snapshot)
         };
-        match rumormill_ui::run(options, newer, &shutdown.flag, on_command, signals::suspend) {
+        match rumormill_ui::show(options, newer, &shutdown.flag, on_command, signals::suspend) {
             Ok(()) => shutdown.trigger(Reason::Quit),
             Err(error) => {
                 write_stderr(format_args!("error: the dashboard failed: {error}. Use --headless to run without it"));

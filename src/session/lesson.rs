@@ -6,17 +6,19 @@ use crate::error::CliError;
 use crate::shutdown::{Reason, Shutdown};
 use rumormill_node::util::lock;
 use rumormill_scenario::preset::lessons::LessonRuns;
-use rumormill_scenario::run::{LiveSimulation, SaveRun};
+use rumormill_scenario::run::{LiveSimulation, SaveRun, save_preset_as};
 use rumormill_scenario::save_preset;
 use rumormill_ui::ThemeName;
+use std::path::Path;
 use std::rc::Rc;
 use std::sync::{Arc, Mutex, mpsc};
 use std::time::{Duration, Instant};
 
 /// Plays until the user quits.
 pub(crate) fn show(runs: LessonRuns, theme: Option<ThemeName>, shutdown: &Shutdown) -> Result<Reason, CliError> {
-    let save: SaveRun = Rc::new(|preset, changes| save_preset(preset, changes, &std::env::current_dir().unwrap_or_default()));
+    let save: SaveRun = Rc::new(|preset, changes| save_preset(preset, changes, Path::new("")));
     let mut simulation = LiveSimulation::start_lesson(runs, save);
+    simulation.on_save_as(Rc::new(|preset, changes, name| save_preset_as(preset, changes, Path::new(""), name)));
     let slot: SnapshotSlot = Arc::new(Mutex::new(simulation.snapshot(Duration::ZERO)));
 
     let (sender, commands) = mpsc::channel();
@@ -32,7 +34,7 @@ pub(crate) fn show(runs: LessonRuns, theme: Option<ThemeName>, shutdown: &Shutdo
         let command = commands.recv_timeout(wait).ok();
         let has_command = command.is_some();
         if let Some(command) = command {
-            simulation.command(command);
+            simulation.execute(command);
         }
 
         if has_command || simulation.has_new_slide() || shown.elapsed() >= SNAPSHOT_INTERVAL {

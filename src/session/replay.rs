@@ -15,7 +15,7 @@ use rumormill_scenario::Speed;
 use rumormill_scenario::measure::LoadMeter;
 use rumormill_scenario::recording::{Player, Reader, RecordingError, destination, shiviz};
 use rumormill_scenario::report::replay_summary;
-use rumormill_scenario::state::model::{Snapshot, UserCommand};
+use rumormill_scenario::state::model::{RunCommand, Snapshot, UserCommand};
 use rumormill_scenario::state::{Format, Record, RunEvent, RunState};
 use rumormill_scenario::values::format::{format_duration, plural};
 use std::fs::File;
@@ -162,7 +162,11 @@ impl<'a> Replay<'a> {
         let slot: SnapshotSlot = Arc::new(Mutex::new(player.snapshot()));
         let (sender, commands) = mpsc::channel();
         // The player may have ended already.
-        let on_command = move |command| drop(sender.send(command));
+        let on_command = move |command: RunCommand| {
+            if let Some(command) = command.into_user() {
+                drop(sender.send(command));
+            }
+        };
         #[cfg(unix)]
         if self.file == Path::new("-") {
             // The recording has used up standard input, so the keys have to come from the terminal itself.

@@ -55,6 +55,7 @@ const LEFT_OUT: &[&str] = &[
     "events_protocol_failed",
     "events_peer_tip",
     "events_delivery",
+    "events_misbehaving",
 ];
 
 /// The version in new rows.

@@ -12,7 +12,7 @@ use rumormill_node::chain::ChainSpec;
 use rumormill_node::net::Workers;
 use rumormill_node::proto::{Config, EventSink};
 use rumormill_scenario::class::{Aggregator, Class, ClassReport, Collector, Members};
-use rumormill_scenario::state::model::{Abilities, LogLevel, RunKind, UserCommand};
+use rumormill_scenario::state::model::{Abilities, LogLevel, RunCommand, RunKind, UserCommand};
 use rumormill_scenario::state::{Record, RunEvent, RunInfo, tee};
 use rumormill_scenario::{node_command, system_time};
 use std::net::{IpAddr, Ipv4Addr, SocketAddr, UdpSocket};
@@ -52,7 +52,12 @@ pub(crate) async fn run(watch: &Watch<'_>, port: u16, shutdown: Shutdown) -> Res
     let abilities = Abilities { peers: true, joining: true, faults: true, ..Abilities::default() };
     let (sender, mut commands) = mpsc::unbounded_channel();
     // A command can arrive after the run has ended.
-    session.show(&plan, abilities, move |command| drop(sender.send(command)), shutdown.clone())?;
+    let on_command = move |command: RunCommand| {
+        if let Some(command) = command.into_user() {
+            drop(sender.send(command));
+        }
+    };
+    session.show(&plan, abilities, on_command, shutdown.clone())?;
     teacher.remote.follow();
 
     let mut shut_down = pin!(shutdown.wait());
@@ -147,7 +152,7 @@ impl Teacher {
             self.node.command(own.command);
             self.outputs.control(RunEvent::Notice { text: format!("{own_name} {}", own.description) });
         } else {
-            self.remote.send(command, Arc::clone(&self.outputs));
+            self.remote.send(command.into(), Arc::clone(&self.outputs));
         }
     }
 }

@@ -1,5 +1,5 @@
 //! Rumormill's dashboard. It draws a [`Snapshot`](rumormill_scenario::state::model::Snapshot) of a run and turns keys into
-//! [`UserCommand`](rumormill_scenario::state::model::UserCommand)s.
+//! [`RunCommand`](rumormill_scenario::state::model::RunCommand)s.
 //!
 //! ```
 //! use ratatui::{buffer::Buffer, layout::Rect};
@@ -22,7 +22,7 @@
 //! | Module | Contents |
 //! |---|---|
 //! | `style` | colors and symbols |
-//! | `view_id`, `keys` | the names of the views; the table of key bindings, which drives the dispatch, the footer and the help |
+//! | `view_id`, `keys` | the names of the views; the table of key bindings, which drives the dispatch, the footer, the menu and the help |
 //! | `canvas` | areas of the screen, and text in them |
 //! | `state` | the snapshot, the stack of screens and the selection, and what panels need to draw |
 //! | `widgets` | frames, tables, lists and charts |
@@ -54,13 +54,13 @@ mod widgets;
 pub use app::options::{Options, has_column, tables};
 pub use app::{App, plain_text};
 pub use compat::*;
-pub use keys::{Input, Key, KeyCode, KeyMap, key_table_markdown};
+pub use keys::{Gesture, Input, Key, KeyCode, KeyMap, key_table_markdown};
 pub use state::time_zone::TimeZone;
 pub use style::glyphs::GlyphSet;
 pub use style::palette::ColorDepth;
 pub use style::theme::ThemeName;
 #[cfg(feature = "terminal")]
-pub use terminal::{restore_terminal, resume, run, terminal_columns};
+pub use terminal::{restore_terminal, resume, run, show, terminal_columns};
 
 /// The names of the views, which stories can open.
 pub fn view_names() -> impl Iterator<Item = String> + Clone {

@@ -229,7 +229,7 @@ const handlers = {
     show("result", `${graded ? verdict : "You have changed the run, so it has no verdict"} after ${elapsed}. Trace hash ${trace_hash}`);
   },
   copied: async (text) => (await copyText(text)) || offer(text),
-  preset: (text) => save(text, `${running.name}-manual.toml`, "application/toml"),
+  preset: ({ text, name }) => save(text, `${name ?? `${running.name}-manual`}.toml`, "application/toml"),
   recording: (began) => setRecording(began),
   recorded: (bytes) => save(bytes, `${running.name}.jsonl`, "application/jsonl"),
   // A member of a class returns to its form, and others to the first screen.
@@ -467,6 +467,10 @@ element("command").onclick = () => send({ command: prompt("Command, such as: kil
 
 const canvas = element("screen");
 canvas.onclick = (event) => send({ click: screen.cellAt(event) });
+canvas.oncontextmenu = (event) => {
+  event.preventDefault();
+  send({ rightClick: screen.cellAt(event) });
+};
 canvas.addEventListener("wheel", (event) => {
   // A window that is too small for the dashboard scrolls.
   if (canvas.parentElement.scrollHeight > canvas.parentElement.clientHeight) return;

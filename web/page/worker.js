@@ -42,9 +42,10 @@ function draw() {
     told = now;
     tell(false);
   }
-  for (const [name, value] of [["copied", playground.copied()], ["preset", playground.saved_preset()]]) {
-    if (value !== undefined) postMessage({ [name]: value });
-  }
+  const copied = playground.copied();
+  if (copied !== undefined) postMessage({ copied });
+  const saved = playground.saved_preset();
+  if (saved !== undefined) postMessage({ preset: { text: saved, name: playground.saved_name() } });
   const present = playground.status();
   if (present !== status) {
     status = present;
@@ -171,6 +172,7 @@ onmessage = async ({ data }) => {
   if (data.size) resize(data.size);
   if (data.key && playground.key(data.key)) postMessage({ left: true });
   if (data.click && playground.click(...data.click)) postMessage({ left: true });
+  if (data.rightClick) playground.right_click(...data.rightClick);
   if (data.command && playground.command(data.command)) postMessage({ left: true });
   if (data.action) playground.trigger(data.action);
   if (data.wheel) playground.wheel(...data.wheel);

@@ -19,8 +19,8 @@ use picture::Picture;
 use ratatui::layout::Rect;
 use rumormill_node::store::text_file::TextReader;
 use rumormill_scenario::recording::{Player, Reader};
-use rumormill_scenario::state::model::{Load, LogLevel, Snapshot, UserCommand};
-use rumormill_ui::{App, ColorDepth, Input, Key, KeyCode, Options, ThemeName, TimeZone};
+use rumormill_scenario::state::model::{Load, LogLevel, RunCommand, Snapshot, UserCommand};
+use rumormill_ui::{App, ColorDepth, Gesture, Input, Key, KeyCode, Options, ThemeName, TimeZone};
 use run::{Run, Settings};
 use std::io::Read;
 use std::sync::Arc;
@@ -186,7 +186,7 @@ impl Playground {
         }
         self.needs_drawing |= self.app.animate(passed);
         if let Some(command) = self.app.take_due_command() {
-            self.execute(command);
+            self.execute(command.into());
         }
         Ok(wait.as_secs_f64() * 1_000.0)
     }
@@ -243,14 +243,18 @@ impl Playground {
         self.handle(&Input::Click { column, row })
     }
 
+    pub fn right_click(&mut self, column: u16, row: u16) {
+        self.respond(&Gesture::RightClick { column, row });
+    }
+
     /// Performs one of the `actions` in [`Playground::status`].
     pub fn trigger(&mut self, action: &str) {
-        self.respond(|app| app.trigger(action));
+        self.respond(&Gesture::Action(action.to_owned()));
     }
 
     /// Runs a text as the command line does. Returns whether the user wants to leave the run.
     pub fn command(&mut self, text: &str) -> bool {
-        self.respond(|app| app.run_command(text))
+        self.respond(&Gesture::Command(text.to_owned()))
     }
 
     pub fn wheel(&mut self, column: u16, row: u16, up: bool) {
@@ -263,24 +267,24 @@ impl Playground {
 
     /// Returns whether the user wants to leave the run.
     fn handle(&mut self, input: &Input) -> bool {
-        self.respond(|app| app.handle(input))
+        self.respond(&input.clone().into())
     }
 
     /// Passes something on to the dashboard. Returns whether the user wants to leave the run.
-    fn respond(&mut self, input: impl FnOnce(&mut App) -> Option<UserCommand>) -> bool {
+    fn respond(&mut self, gesture: &Gesture) -> bool {
         self.needs_drawing = true;
-        input(&mut self.app).is_some_and(|command| self.execute(command))
+        self.app.respond(gesture).is_some_and(|command| self.execute(command))
     }
 
     /// Returns whether the user wants to leave the run.
-    fn execute(&mut self, command: UserCommand) -> bool {
-        let leaves = command == UserCommand::Quit;
+    fn execute(&mut self, command: RunCommand) -> bool {
+        let leaves = command == UserCommand::Quit.into();
         match &mut self.source {
             _ if leaves => {}
-            Source::Run(run) => run.simulation.command(command),
+            Source::Run(run) => run.simulation.execute(command),
             // An error ends the replay with the next turn.
-            Source::Replay(player) => drop(player.handle(&command)),
-            Source::Member(member) => member.command(&command),
+            Source::Replay(player) => drop(command.into_user().map(|command| player.handle(&command))),
+            Source::Member(member) => member.execute(command),
         }
         self.show();
         leaves
@@ -294,7 +298,7 @@ impl Playground {
 
     /// Pauses or continues a simulation or a replay. Unlike the key, it also works while a pop-up is open.
     pub fn toggle_pause(&mut self) {
-        self.execute(UserCommand::TogglePause);
+        self.execute(UserCommand::TogglePause.into());
     }
 
     /// Goes to a moment of a replay, or to a later one of a simulation, which pauses there. Returns whether it can: for an earlier moment,
@@ -307,7 +311,7 @@ impl Playground {
                 run.wanted_slide = None;
                 run.simulation.skip_to(moment);
             }
-            Source::Replay(_) => _ = self.execute(UserCommand::Seek(moment)),
+            Source::Replay(_) => _ = self.execute(UserCommand::Seek(moment).into()),
             Source::Run(_) | Source::Member(_) => return false,
         }
         true
@@ -339,7 +343,7 @@ impl Playground {
     /// What is wrong with the receiver or the amount.
     pub fn pay(&mut self, account: &str, amount: &str) -> Result<(), String> {
         let command = status::payment(&self.snapshot, account, amount)?;
-        self.execute(command);
+        self.execute(command.into());
         Ok(())
     }
 
@@ -356,6 +360,11 @@ impl Playground {
     /// A preset with the faults of the user, once after each request to save it.
     pub fn saved_preset(&mut self) -> Option<String> {
         if let Source::Run(run) = &self.source { run.saved_preset() } else { None }
+    }
+
+    /// The name that the user has given that preset, if any.
+    pub fn saved_name(&self) -> Option<String> {
+        if let Source::Run(run) = &self.source { run.saved_name() } else { None }
     }
 
     /// Begins to record from the present state of the run. Returns whether it can be recorded.

@@ -13,7 +13,7 @@ use rumormill_node::store::MemoryStore;
 use rumormill_node::util::lock;
 use rumormill_node::wire::Message;
 use rumormill_scenario::class::{Feed, Instruction, Missed, NextLine, Reporter, WAITING};
-use rumormill_scenario::state::model::{Abilities, Snapshot, UserCommand};
+use rumormill_scenario::state::model::{Abilities, RunCommand, Snapshot, UserCommand};
 use rumormill_scenario::state::{
     ConversationReader, CurrentEvents, EventFold, EventQueue, Record, RunEvent, RunInfo, agent_with_name,
 };
@@ -286,7 +286,20 @@ impl Member {
         self.fold.state.snapshot(now)
     }
 
-    pub(crate) fn command(&mut self, command: &UserCommand) {
+    pub(crate) fn execute(&mut self, command: RunCommand) {
+        match command {
+            RunCommand::User(command) => self.command(&command),
+            RunCommand::Mining { is_on, .. } => {
+                self.simulation.command(OWN, Command::Mine(is_on.then_some(Mining { tries_per_second: Mining::DEFAULT_TRIES })));
+                let text = format!("{} {} mining", self.name, if is_on { "starts" } else { "stops" });
+                self.events.control(system_time(), RunEvent::Notice { text });
+            }
+            // The others are for a cluster.
+            _ => {}
+        }
+    }
+
+    fn command(&mut self, command: &UserCommand) {
         if let UserCommand::Listen(link) = command {
             self.conversation = link.clone().map(|(node, peer)| ConversationReader::new(node, peer));
             return;

@@ -2,12 +2,12 @@
 
 use rumormill_scenario::preset::EngineKind;
 use rumormill_scenario::preset::lessons::{self, Lesson};
-use rumormill_scenario::run::{LiveSimulation, SaveRun};
+use rumormill_scenario::run::{LiveSimulation, SaveRun, SaveRunAs};
 use rumormill_scenario::state::model::{Snapshot, UserCommand};
 use rumormill_scenario::values::{format, parse_moment};
 use rumormill_scenario::{Preset, Speed, preset_change, preset_with_faults};
 use serde_json::json;
-use std::cell::Cell;
+use std::cell::RefCell;
 use std::rc::Rc;
 use std::time::Duration;
 
@@ -42,10 +42,17 @@ impl Settings {
     }
 }
 
+/// The preset that the user has saved last.
+#[derive(Default)]
+struct Saved {
+    /// Until the page offers it as a file.
+    text: Option<String>,
+    name: Option<String>,
+}
+
 pub(crate) struct Run {
     pub simulation: LiveSimulation,
-    /// The preset that the user has saved, until the page offers it as a file.
-    saved: Rc<Cell<Option<String>>>,
+    saved: Rc<RefCell<Saved>>,
     /// The slide that a link names, while the run is on its way there.
     pub wanted_slide: Option<u32>,
 }
@@ -71,13 +78,17 @@ impl Run {
     }
 
     fn new(start: impl FnOnce(SaveRun) -> LiveSimulation) -> Self {
-        let saved = Rc::new(Cell::new(None));
+        let saved = Rc::new(RefCell::default());
         let slot = Rc::clone(&saved);
-        let simulation = start(Rc::new(move |preset, faults| {
+        let save_as: SaveRunAs = Rc::new(move |preset, faults, name| {
             let (text, remark) = preset_with_faults(preset, faults);
-            slot.set(Some(text));
+            slot.replace(Saved { text: Some(text), name: name.map(str::to_owned) });
             format!("saved as a file{remark}")
-        }));
+        });
+
+        let save = Rc::clone(&save_as);
+        let mut simulation = start(Rc::new(move |preset, faults| save(preset, faults, None)));
+        simulation.on_save_as(save_as);
         Self { simulation, saved, wanted_slide: None }
     }
 
@@ -126,7 +137,11 @@ impl Run {
     }
 
     pub(crate) fn saved_preset(&self) -> Option<String> {
-        self.saved.take()
+        self.saved.borrow_mut().text.take()
+    }
+
+    pub(crate) fn saved_name(&self) -> Option<String> {
+        self.saved.borrow().name.clone()
     }
 
     /// A lesson has no expectations, and its runs are better compared on its last slide.

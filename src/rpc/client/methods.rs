@@ -94,6 +94,15 @@ impl Client {
         self.try_call("node_pay", json!({ "to": to, "amount": amount, "fee": fee, "replaces": nonce })).await
     }
 
+    /// Without a speed, the node mines at the default one.
+    pub(crate) async fn mining_start(&self, hashes_per_second: Option<u64>) -> Result<(), CallError> {
+        self.execute("mining_start", json!({ "hashes_per_second": hashes_per_second })).await
+    }
+
+    pub(crate) async fn mining_stop(&self) -> Result<(), CallError> {
+        self.execute("mining_stop", json!({})).await
+    }
+
     pub(crate) async fn mining_mine(&self, blocks: u32) -> Result<(), CallError> {
         self.execute("mining_mine", json!({ "blocks": blocks })).await
     }

@@ -1,11 +1,12 @@
 //! `lab_`: faults in a cluster, as from the keyboard of the dashboard.
 
 use super::Access::{Read, Write};
-use super::documentation::{CLUSTER, IN_MEMORY};
+use super::documentation::{CLUSTER, IN_MEMORY, OWN_PROCESS};
 use super::{Call, NoParameters, Registry, RpcError, find_node};
 use rumormill_node::proto::Command;
+use rumormill_scenario::limits::DEFAULT_MISCONDUCT;
 use rumormill_scenario::preset::Fault;
-use rumormill_scenario::state::model::{FaultLine, Snapshot, UserCommand};
+use rumormill_scenario::state::model::{FaultLine, Misconduct, RunCommand, Snapshot, UserCommand};
 use rumormill_scenario::values::{LinkChange, parse_share};
 use rumormill_scenario::{CommandRequest, read_fault};
 use schemars::JsonSchema;
@@ -15,6 +16,8 @@ use std::time::Duration;
 const FAULT: &str = "\
 Injects any fault that a preset's timeline supports. It also changes the network: `add=n3 to=n1` adds a node, `remove=n0` removes one, \
 `link=n0 to=n2` connects two nodes, and `unlink=n0 to=n2` disconnects them.";
+const MISBEHAVE: &str = "\
+Has an honest node break the rules. That is listed and undone like a fault, and when it ends, the bans that the node has earned are lifted.";
 const REORG: &str = "Replaces a node's last blocks with a longer branch of empty ones. Returns once the branch is stored.";
 
 pub(super) fn add(methods: &mut Registry) {
@@ -31,6 +34,9 @@ pub(super) fn add(methods: &mut Registry) {
     methods.show_node_in_example();
     methods.add("lab_fault", Write, FAULT, fault);
     methods.mark_last(CLUSTER);
+    methods.add("lab_misbehave", Write, MISBEHAVE, misbehave);
+    methods.mark_last(OWN_PROCESS);
+    methods.show_node_in_example();
     methods.add("lab_undo", Write, "Undoes a fault.", undo);
     methods.mark_last(CLUSTER);
     methods.add_direct("lab_reorg", Write, REORG, reorg);
@@ -43,8 +49,12 @@ pub(super) fn add(methods: &mut Registry) {
 impl<P> Call<P> {
     /// Has the cluster carry out a command. Returns what it did, in words.
     async fn run(&self, command: UserCommand) -> Result<String, RpcError> {
+        self.run_any(command.into()).await
+    }
+
+    async fn run_any(&self, command: RunCommand) -> Result<String, RpcError> {
         let run = self.server.commands.as_ref().ok_or(RpcError::Unsupported("this is a single node: use `rumormill cluster`"))?;
-        let (request, reply) = CommandRequest::with_reply(command);
+        let (request, reply) = CommandRequest::awaited(command);
         run(request);
         reply.await.map_err(|_| RpcError::Rejected("the run has ended".to_owned()))?.map_err(RpcError::Rejected)
     }
@@ -176,6 +186,22 @@ async fn kill(call: Call<Kill>) -> Result<String, RpcError> {
 
 async fn restart(call: Call<NoParameters>) -> Result<String, RpcError> {
     call.run(UserCommand::inject(Fault::Restart(call.node()?.index.into()), None)).await
+}
+
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+struct Misbehave {
+    /// `spam`, `invalid-blocks` or `forged-payments`.
+    #[schemars(extend("examples" = ["spam"]))]
+    how: Misconduct,
+    /// How long it lasts, up to 3600. Defaults to 30.
+    #[schemars(extend("examples" = [20]))]
+    seconds: Option<u64>,
+}
+
+async fn misbehave(call: Call<Misbehave>) -> Result<String, RpcError> {
+    let duration = call.parameters.seconds.map_or(DEFAULT_MISCONDUCT, Duration::from_secs);
+    call.run_any(RunCommand::Misbehave { node: call.node()?.index, how: call.parameters.how, duration }).await
 }
 
 #[derive(Deserialize, JsonSchema)]

@@ -14,10 +14,11 @@ use crate::session::rpc::start_for_cluster;
 use crate::session::{Session, stop_request};
 use crate::shutdown::{Reason, Shutdown};
 use rumormill_scenario::preset::TimelineEntry;
-use rumormill_scenario::run::SavePreset;
+use rumormill_scenario::run::{SavePresetAs, save_preset_as};
 use rumormill_scenario::state::RunEvent;
-use rumormill_scenario::state::model::UserCommand;
-use rumormill_scenario::{Backend, CommandRequest, Scenario, Speed, save_preset, supported_controls};
+use rumormill_scenario::state::model::RunCommand;
+use rumormill_scenario::{Backend, CommandRequest, Scenario, Speed, supported_controls};
+use std::path::Path;
 use std::sync::Arc;
 use std::sync::mpsc::{Receiver, Sender, channel};
 
@@ -56,7 +57,7 @@ impl RunningCluster {
 
         let abilities = supported_controls(plan.preset.engine, settings.readonly);
         // The run may have ended already.
-        let on_command = move |command: UserCommand| drop(sender.send(command.into()));
+        let on_command = move |command: RunCommand| drop(sender.send(command.into()));
         session.show(&plan.session, abilities, on_command, shutdown.clone())?;
 
         Ok(Self { backend, session, invitation, rpc, commands })
@@ -70,7 +71,7 @@ impl RunningCluster {
         let mut scenario = Scenario::new(self.backend.as_mut(), &plan.scenario)
             .settings(plan.run_settings.clone())
             .listener(listener)
-            .on_save(saver(plan, &self.session));
+            .on_save_as(saver(plan, &self.session));
         for sink in self.session.outputs.sinks().into_iter().chain(self.invitation.as_ref().map(Invitation::sink)) {
             scenario = scenario.sink(sink);
         }
@@ -155,11 +156,11 @@ fn start_rpc(
 
 /// What `:save` does: it writes the preset with the user's changes to the current directory. A simulation keeps its current speed,
 /// unless that has no limit.
-fn saver(plan: &ClusterPlan<'_>, session: &Session) -> SavePreset {
+fn saver(plan: &ClusterPlan<'_>, session: &Session) -> SavePresetAs {
     let original = plan.preset.clone();
     let simulation = if plan.is_simulation() { session.outputs.state.clone() } else { None };
 
-    Box::new(move |changes: &[TimelineEntry]| {
+    Box::new(move |changes: &[TimelineEntry], name: Option<&str>| {
         let mut preset = original.clone();
         if let Some(run) = &simulation {
             let speed = Speed::new(run.snapshot().clock.speed_percent);
@@ -167,6 +168,6 @@ fn saver(plan: &ClusterPlan<'_>, session: &Session) -> SavePreset {
                 preset.speed = Some(f64::from(speed.percent()) / 100.0);
             }
         }
-        save_preset(&preset, changes, &std::env::current_dir().unwrap_or_default())
+        save_preset_as(&preset, changes, Path::new(""), name)
     })
 }

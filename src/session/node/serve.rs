@@ -10,9 +10,9 @@ use crate::session::Outputs;
 use crate::shutdown::{Reason, Shutdown};
 use crate::timer;
 use rumormill_node::Node;
-use rumormill_node::proto::{Command, Counters};
+use rumormill_node::proto::{Command, Counters, Mining};
 use rumormill_scenario::class::Instruction;
-use rumormill_scenario::state::model::UserCommand;
+use rumormill_scenario::state::model::{RunCommand, UserCommand};
 use rumormill_scenario::state::{ConversationReader, RunEvent};
 use rumormill_scenario::values::format::plural;
 use rumormill_scenario::{NodeCommand, node_command};
@@ -44,7 +44,12 @@ pub(super) async fn serve(
         tokio::select! {
             biased;
             reason = &mut shut_down => return reason,
-            Some(command) = commands.recv() => handler.perform(command),
+            Some(command) = commands.recv() => match command {
+                RunCommand::User(command) => handler.perform(command),
+                RunCommand::Mining { is_on, .. } => drop(unless_shut_down(shutdown, handler.set_mining(is_on)).await),
+                // The others are for a cluster.
+                _ => {}
+            },
             Some(instruction) = instructions.recv() => match instruction {
                 Instruction::Show(control) => outputs.control(control),
                 Instruction::Follow { dashboard, orders } => follower.follow(node, dashboard, *orders),
@@ -64,6 +69,8 @@ struct CommandHandler<'a> {
     name: String,
     outputs: &'a Outputs,
     payments: SamplePayments,
+    /// How fast the node mined when the user stopped that.
+    speed_before_stop: Option<Mining>,
     /// Reads the messages on the link that the dashboard shows.
     conversation: Option<ConversationReader>,
     conversation_timer: Interval,
@@ -83,7 +90,7 @@ impl<'a> CommandHandler<'a> {
         }
 
         let conversation_timer = timer::every(ConversationReader::INTERVAL, Instant::now());
-        Self { node, name, outputs, payments, conversation: None, conversation_timer }
+        Self { node, name, outputs, payments, speed_before_stop: None, conversation: None, conversation_timer }
     }
 
     fn perform(&mut self, command: UserCommand) {
@@ -101,6 +108,25 @@ impl<'a> CommandHandler<'a> {
     fn toggle_payments(&mut self) {
         let change = self.payments.toggle();
         self.outputs.control(RunEvent::SamplePayments { is_on: self.payments.is_on() });
+        self.notify(format!("{} {change}", self.name));
+    }
+
+    async fn set_mining(&mut self, is_on: bool) {
+        let Ok(mining) = self.node.query(|state| state.mining()).await else { return };
+        let change = match (mining, is_on) {
+            (Some(_), true) => "is mining already",
+            (None, false) => "isn't mining",
+            (Some(_), false) => {
+                self.speed_before_stop = mining;
+                self.node.command(Command::Mine(None));
+                "stops mining"
+            }
+            (None, true) => {
+                let default = Mining { tries_per_second: Mining::DEFAULT_TRIES };
+                self.node.command(Command::Mine(self.speed_before_stop.or(Some(default))));
+                "starts mining"
+            }
+        };
         self.notify(format!("{} {change}", self.name));
     }
 

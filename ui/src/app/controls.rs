@@ -4,9 +4,10 @@ use super::App;
 use crate::input::command_line;
 use crate::input::outcome::Outcome;
 use crate::keys::{Action, InputMode};
+use crate::panels::footer::has_use;
 use crate::state::location::Overlay;
 use crate::state::pacing::Approach;
-use rumormill_scenario::state::model::UserCommand;
+use rumormill_scenario::state::model::RunCommand;
 
 impl App {
     /// The actions that apply to the current view, by their names in the configuration.
@@ -15,20 +16,18 @@ impl App {
     }
 
     /// Cancels a pop-up or a text input, and performs one of the [`actions`](Self::actions). Does nothing for another name.
-    pub fn trigger(&mut self, name: &str) -> Option<UserCommand> {
+    pub(super) fn press_control(&mut self, name: &str) -> Option<RunCommand> {
         let action = self.applicable().find(|action| action.name() == name)?;
         self.uncover_page();
-        let command = self.act(action);
-        self.finish(command)
+        self.act(action)
     }
 
     /// Cancels a pop-up or a text input, and runs a text as the command line does.
-    pub fn run_command(&mut self, text: &str) -> Option<UserCommand> {
+    pub(super) fn enter_command(&mut self, text: &str) -> Option<RunCommand> {
         self.uncover_page();
         self.notices.message = None;
         let outcome = command_line::run(text, &mut self.ui);
-        let command = self.apply(outcome.unwrap_or_else(Outcome::Rejected));
-        self.finish(command)
+        self.apply(outcome.unwrap_or_else(Outcome::Rejected))
     }
 
     /// The text in the panel `hash`, while that is on the screen. A phone needs a field of the page to show its keyboard.
@@ -62,6 +61,7 @@ impl App {
         self.close_input();
         self.popup = None;
         self.ui.location.close(Overlay::Problems);
+        self.ui.location.close(Overlay::Menu);
     }
 
     fn applicable(&self) -> impl Iterator<Item = Action> {
@@ -75,7 +75,7 @@ impl App {
         self.keys.enabled(mode, snapshot).chain(story.into_iter().flatten()).filter(move |action| match *action {
             Action::Show(view) => view.applies_to(snapshot) && mode != InputMode::View(view),
             Action::Stage | Action::Topology | Action::NextView => !is_on_stage,
-            Action::Undo => !snapshot.faults.is_empty(),
+            Action::Undo => has_use(&self.ui, Action::Undo),
             _ => true,
         })
     }

@@ -117,9 +117,14 @@ impl Frame<'_> {
         }
 
         self.draw_messages(ctx, areas.messages);
+        let has_menu = ctx.ui.location.shows(Overlay::Menu);
+        if has_menu {
+            ctx.selection = None;
+            self.pages.menu.draw(ctx, areas.page);
+        }
         if self.typing.is_active() {
             self.typing.draw(ctx, areas.keys, areas.page, self.mode);
-        } else if self.has_footer && StageState::has_keys(self.mode) {
+        } else if self.has_footer && StageState::has_keys(self.mode) && !has_menu {
             self.stage_state.draw_keys(ctx, areas.keys, self.mode);
         } else if self.has_footer {
             footer::keys(ctx, areas.keys, self.mode, self.popup);

@@ -10,6 +10,7 @@
 //! | A request for a frame | `draw`, and `announcement` for screen readers |
 
 mod announcement;
+mod compat;
 mod controls;
 mod draw;
 mod failures;
@@ -25,7 +26,6 @@ use crate::input::popup::PopUp;
 use crate::keys::KeyMap;
 use crate::stage::StageState;
 use crate::state::location::{Overlay, Screen};
-use crate::state::spread::Spread;
 use crate::state::{Hit, UiState};
 use crate::style::glyphs::Glyphs;
 use crate::style::theme::Theme;
@@ -40,7 +40,7 @@ use handlers::typing::Typing;
 use notices::Notices;
 use options::Options;
 use ratatui::layout::Rect;
-use rumormill_scenario::state::model::{Snapshot, UserCommand};
+use rumormill_scenario::state::model::{RunCommand, Snapshot, UserCommand};
 use std::sync::Arc;
 use std::time::Duration;
 use story::Story;
@@ -109,9 +109,15 @@ impl App {
         self.playback.age_requests();
         self.stage.prepare_for(&snapshot, &mut self.ui);
         if playback::starts_over(&self.ui.snapshot, &snapshot) {
-            self.ui.spread = Spread::default();
+            self.ui.start_over();
         }
+        let before = self.ui.play.deeds.milestone();
         self.ui.show(snapshot);
+        // The progress says more than the answer to the command.
+        let reached = self.ui.play.deeds.milestone();
+        if reached.is_some() && reached != before && self.ui.stage().is_none() {
+            self.notices.withdraw_notice();
+        }
 
         if is_first && pages::has_nothing_to_compare(&self.ui) {
             self.apply(Outcome::Switch(Screen::View(ViewId::Node)));
@@ -137,6 +143,7 @@ impl App {
         }
 
         self.ui.location.close(Overlay::Problems);
+        self.ui.location.close(Overlay::Menu);
         self.apply(failures::open_view(&self.ui));
         self.pages.view(&self.ui).show_failure(&mut self.ui);
         self.playback.set_frozen(halt == failures::Halt::Screen);
@@ -158,12 +165,12 @@ impl App {
 
     /// Returns whether the screen changes.
     fn advance_autoplay(&mut self, by: Duration) -> bool {
-        if self.ui.location.shows(Overlay::Help) || self.is_asking() {
+        if self.ui.location.shows(Overlay::Help) || self.ui.location.shows(Overlay::Menu) || self.is_asking() {
             return false;
         }
 
         let Some(outcome) = self.playback.advance_autoplay(&mut self.ui, by) else { return false };
-        self.due_command = self.apply(outcome);
+        self.due_command = self.apply(outcome).and_then(RunCommand::into_user);
         true
     }
 

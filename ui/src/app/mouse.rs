@@ -4,13 +4,17 @@ use super::App;
 use crate::keys::Action;
 use crate::state::Hit;
 use crate::state::location::Overlay;
-use rumormill_scenario::state::model::UserCommand;
+use rumormill_scenario::state::model::RunCommand;
 
 /// Rows that the mouse wheel scrolls by.
 const WHEEL_ROWS: usize = 3;
 
 impl App {
-    pub(super) fn click(&mut self, position: (u16, u16)) -> Option<UserCommand> {
+    pub(super) fn click(&mut self, position: (u16, u16)) -> Option<RunCommand> {
+        if self.ui.location.shows(Overlay::Menu) {
+            return self.click_over_menu(position);
+        }
+
         self.focus_at(position);
         match self.hit_at(position, |_| true)? {
             // The frame can be older than a pop-up, as after the first half of a double click.
@@ -22,7 +26,10 @@ impl App {
             Hit::Node(_) | Hit::Link(..) | Hit::Column(_) | Hit::Row(_) if self.ui.location.shows(Overlay::Problems) => {
                 self.ui.location.pop()
             }
-            Hit::Node(index) => self.ui.select_node(index),
+            Hit::Node(index) => {
+                self.ui.select_node(index);
+                self.ui.here_mut().link_to = None;
+            }
             Hit::Link(from, to) => {
                 self.ui.select_node(from);
                 self.ui.here_mut().link_to = Some(to);
@@ -39,9 +46,37 @@ impl App {
             }
             Hit::Row(row) => self.pages.view(&self.ui).select(&mut self.ui, row),
             Hit::Problem(position) => self.pages.problems.select(position, &self.ui),
-            Hit::Action(_) | Hit::Field(_) | Hit::Panel(_) => {}
+            Hit::Action(_) | Hit::Field(_) | Hit::Panel(_) | Hit::Entry(_) | Hit::Menu => {}
         }
         None
+    }
+
+    /// A click beside the menu closes it.
+    fn click_over_menu(&mut self, position: (u16, u16)) -> Option<RunCommand> {
+        match self.hit_at(position, |_| true) {
+            Some(Hit::Menu) => None,
+            Some(Hit::Action(action)) => self.act(action),
+            Some(Hit::Entry(action)) => {
+                self.ui.location.close(Overlay::Menu);
+                self.act(action)
+            }
+            _ => self.act(Action::Back),
+        }
+    }
+
+    /// Selects the node, link or peer under the mouse, and opens its menu.
+    pub(super) fn right_click(&mut self, position: (u16, u16)) -> Option<RunCommand> {
+        let has_menu = self.keys.enabled(self.input_mode(), &self.ui.snapshot).any(|action| action == Action::Menu);
+        if self.is_asking() || !has_menu {
+            return None;
+        }
+        self.ui.location.close(Overlay::Menu);
+        self.ui.location.close(Overlay::Problems);
+
+        if let Some(Hit::Node(_) | Hit::Link(..) | Hit::Row(_)) = self.hit_at(position, |_| true) {
+            self.click(position);
+        }
+        self.act(Action::Menu)
     }
 
     /// The topmost accepted hit under the mouse.

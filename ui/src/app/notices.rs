@@ -3,7 +3,7 @@
 //! Their time is counted in snapshots, of which there are four a second, regardless of the run's speed.
 
 use crate::state::UiState;
-use rumormill_scenario::state::model::{Snapshot, UserCommand};
+use rumormill_scenario::state::model::{RunCommand, Snapshot, UserCommand};
 
 /// For a notice and for the meaning of the selection: six seconds.
 const NOTICE_SNAPSHOTS: u8 = 24;
@@ -36,8 +36,9 @@ impl Notices {
         if next.notice == ui.snapshot.notice {
             self.notice_left = self.notice_left.saturating_sub(1);
         } else {
-            // On a stage, the notes tell of the story's faults.
-            let is_wanted = std::mem::take(&mut self.awaits_notice) || ui.stage().is_none();
+            // On a stage, the notes tell of the story's faults, and the user's own action has the line while it is followed.
+            let is_free = ui.stage().is_none() && ui.play.deeds.progress.is_none();
+            let is_wanted = std::mem::take(&mut self.awaits_notice) || is_free;
             self.notice_left = if is_wanted { NOTICE_SNAPSHOTS } else { 0 };
         }
 
@@ -71,8 +72,14 @@ impl Notices {
     }
 
     /// The run answers a command with a notice, unless that only concerns its pace.
-    pub(super) const fn await_result(&mut self, command: &UserCommand) {
-        self.awaits_notice = !matches!(command, UserCommand::TogglePause | UserCommand::Speed(_) | UserCommand::Slide(_));
+    pub(super) const fn await_result(&mut self, command: &RunCommand) {
+        use UserCommand::{Slide, Speed, TogglePause};
+        self.awaits_notice = !matches!(command, RunCommand::User(TogglePause | Speed(_) | Slide(_)));
+    }
+
+    pub(super) const fn withdraw_notice(&mut self) {
+        self.awaits_notice = false;
+        self.notice_left = 0;
     }
 
     pub(super) fn confirm_copy(&mut self, copied: Option<&str>) {

@@ -7,31 +7,47 @@
 //! 4. `finish` prepares the screen for the result of that command, and returns it.
 
 use super::App;
+use super::handlers::menu::{self, Effect};
 use super::handlers::pages::Pages;
 use super::handlers::problems::{self, Purpose};
 use super::handlers::{Handler, contents, help, popup, run, table};
 use crate::input::outcome::Outcome;
-use crate::keys::{Action, Input, InputMode, Key, KeyCode};
+use crate::keys::{Action, Gesture, Input, InputMode, Key, KeyCode};
+use crate::panels::menu::{Menu, entries};
 use crate::panels::problems::Problems;
 use crate::stage;
 use crate::state::UiState;
-use crate::state::location::{Location, Overlay};
+use crate::state::location::{Location, Overlay, Screen};
 use crate::view_id::ViewId;
-use rumormill_scenario::state::model::UserCommand;
+use rumormill_scenario::state::model::RunCommand;
 
 impl App {
-    /// Handles an input. Returns the command that the run has to carry out, if any.
-    pub fn handle(&mut self, input: &Input) -> Option<UserCommand> {
-        let command = match *input {
+    /// Handles whatever the user does. Returns the command that the run has to carry out, if any.
+    pub fn respond(&mut self, gesture: &Gesture) -> Option<RunCommand> {
+        self.ui.play.is_limited = false;
+        let command = self.dispatch(gesture);
+        self.finish(command)
+    }
+
+    pub(super) fn dispatch(&mut self, gesture: &Gesture) -> Option<RunCommand> {
+        match gesture {
+            Gesture::Input(input) => self.handle_input(input),
+            Gesture::RightClick { column, row } => self.right_click((*column, *row)),
+            Gesture::Action(name) => self.press_control(name),
+            Gesture::Command(text) => self.enter_command(text),
+        }
+    }
+
+    fn handle_input(&mut self, input: &Input) -> Option<RunCommand> {
+        match *input {
             Input::Key(key) => self.handle_key(key),
             Input::Click { column, row } => self.click((column, row)),
             Input::Wheel { column, row, up } => {
                 self.scroll_panel((column, row), if up { Action::Up } else { Action::Down });
-                return None;
+                None
             }
             Input::Paste(ref text) => self.paste(text),
-        };
-        self.finish(command)
+        }
     }
 
     /// Whether a key requests to suspend the process (Ctrl-Z).
@@ -63,7 +79,7 @@ impl App {
         if self.ui.location.shows(Overlay::Help) { InputMode::Help } else { self.ui.screen_mode() }
     }
 
-    fn handle_key(&mut self, key: Key) -> Option<UserCommand> {
+    fn handle_key(&mut self, key: Key) -> Option<RunCommand> {
         let mode = self.input_mode();
         let character = match key.code {
             KeyCode::Char(character) if !key.control => Some(character),
@@ -82,7 +98,7 @@ impl App {
         self.type_char(character?)
     }
 
-    fn type_char(&mut self, character: char) -> Option<UserCommand> {
+    fn type_char(&mut self, character: char) -> Option<RunCommand> {
         if let Some(popup) = &mut self.popup {
             popup.type_char(character);
             return None;
@@ -91,7 +107,7 @@ impl App {
         self.insert(character.encode_utf8(&mut [0; 4]))
     }
 
-    fn insert(&mut self, text: &str) -> Option<UserCommand> {
+    fn insert(&mut self, text: &str) -> Option<RunCommand> {
         let outcome = match self.stage.insert(text, self.input_mode()) {
             Some(outcome) => {
                 self.playback.stop_autoplay();
@@ -102,7 +118,7 @@ impl App {
         self.apply(outcome)
     }
 
-    fn paste(&mut self, text: &str) -> Option<UserCommand> {
+    fn paste(&mut self, text: &str) -> Option<RunCommand> {
         let text = text.trim_end_matches(['\r', '\n']);
         self.notices.message = None;
         if let Some(popup) = &mut self.popup {
@@ -117,7 +133,7 @@ impl App {
     }
 
     /// Performs the action that the user has chosen, in place of the last message and the description.
-    pub(super) fn act(&mut self, action: Action) -> Option<UserCommand> {
+    pub(super) fn act(&mut self, action: Action) -> Option<RunCommand> {
         let was_described = self.notices.description(&self.ui).is_some();
         self.notices.dismiss();
         match action {
@@ -131,9 +147,14 @@ impl App {
         }
     }
 
-    pub(super) fn perform(&mut self, action: Action) -> Option<UserCommand> {
-        let outcome =
-            if self.ui.location.shows(Overlay::Problems) { self.route_over_problems(action) } else { self.route(action) };
+    pub(super) fn perform(&mut self, action: Action) -> Option<RunCommand> {
+        let outcome = if self.ui.location.shows(Overlay::Problems) {
+            self.route_over_problems(action)
+        } else if self.ui.location.shows(Overlay::Menu) {
+            self.route_over_menu(action)
+        } else {
+            self.route(action)
+        };
         self.apply(outcome)
     }
 
@@ -169,6 +190,15 @@ impl App {
                 ui.location.cover(Overlay::Problems);
                 Outcome::Nothing
             }
+            Handler::Menu => {
+                // The Faults view has no selected node.
+                if ui.view() == ViewId::Faults {
+                    pages.open(Screen::View(ViewId::Cluster), ui);
+                }
+                pages.menu = Menu::default();
+                ui.location.cover(Overlay::Menu);
+                Outcome::Nothing
+            }
             Handler::Nobody => Outcome::Nothing,
         }
     }
@@ -190,8 +220,20 @@ impl App {
         }
     }
 
+    fn route_over_menu(&mut self, action: Action) -> Outcome {
+        let entries = entries(&self.keys, &self.ui);
+        let next = match menu::perform(action, &mut self.pages.menu, &entries, self.pages.rows) {
+            Effect::Nothing => return Outcome::Nothing,
+            Effect::Elsewhere => return self.route(action),
+            Effect::Close => Outcome::Nothing,
+            Effect::Perform(action) => Outcome::Perform(action),
+        };
+        self.ui.location.close(Overlay::Menu);
+        next
+    }
+
     /// Returns the command for the run, if that is the outcome.
-    pub(super) fn apply(&mut self, outcome: Outcome) -> Option<UserCommand> {
+    pub(super) fn apply(&mut self, outcome: Outcome) -> Option<RunCommand> {
         match outcome {
             Outcome::Nothing => {}
             Outcome::Open(screen) => return self.navigate(|pages, ui| pages.open(screen, ui)),
@@ -204,7 +246,8 @@ impl App {
             }
             Outcome::Show(snapshot) => self.show(snapshot),
             Outcome::Perform(action) => return self.perform(action),
-            Outcome::Send(command) => return Some(command),
+            Outcome::Send(command) => return Some(command.into()),
+            Outcome::Run(command) => return Some(command),
             Outcome::Prompt(popup) => self.popup = Some(popup),
             Outcome::Copy(text) => {
                 self.copied = text.filter(|text| !text.is_empty());
@@ -215,10 +258,11 @@ impl App {
         None
     }
 
-    /// Goes to another screen. The text input and the help were about the one that is left.
-    fn navigate(&mut self, go: impl FnOnce(&mut Pages, &mut UiState) -> Outcome) -> Option<UserCommand> {
+    /// Goes to another screen. The text input, the help and the menu were about the one that is left.
+    fn navigate(&mut self, go: impl FnOnce(&mut Pages, &mut UiState) -> Outcome) -> Option<RunCommand> {
         self.close_input();
         self.ui.location.close(Overlay::Help);
+        self.ui.location.close(Overlay::Menu);
 
         let left = self.ui.view();
         let outcome = go(&mut self.pages, &mut self.ui);
@@ -236,7 +280,7 @@ impl App {
     }
 
     /// Returns what the run has to do after an input: its command, or else a change of the link that the user listens to.
-    pub(super) fn finish(&mut self, command: Option<UserCommand>) -> Option<UserCommand> {
+    pub(super) fn finish(&mut self, command: Option<RunCommand>) -> Option<RunCommand> {
         let command = command.map(|command| run::with_known_address(command, &self.ui));
         if let Some(command) = &command {
             if run::uses_up_marks(command) {
@@ -244,17 +288,18 @@ impl App {
             }
             self.notices.await_result(command);
             self.show_present();
+            self.ui.await_outcome(command);
         }
         self.notices.prefer_message();
         command.or_else(|| self.follow_listening())
     }
 
-    fn follow_listening(&mut self) -> Option<UserCommand> {
+    fn follow_listening(&mut self) -> Option<RunCommand> {
         let command = self.listener.update(&self.ui)?;
         if self.ui.listening().is_some() {
             self.show_present();
         }
-        Some(command)
+        Some(command.into())
     }
 
     /// Ends freezing and going back: a command has its effect on the run now.

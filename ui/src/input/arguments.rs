@@ -24,6 +24,8 @@ pub(super) enum Kind {
     Coins,
     Number,
     Topology,
+    /// One of a few that the command lists.
+    Word,
 }
 
 impl Kind {
@@ -40,6 +42,7 @@ impl Kind {
             (Self::Peer, _) => format!("{word} is no peer of {node}: write a peer's name, its address, or the start of its id"),
             (Self::Ban, _) => format!("{node} has not banned {word}; the Peers view lists its bans"),
             (Self::Topology, _) => format!("there is no topology {word}"),
+            (Self::Word, _) => format!("{word} is unknown"),
             (Self::Number, _) => format!("{word} is no whole number"),
             (_, Some(..0.0)) => format!("{word} is negative"),
             (_, Some(0.0)) => format!("{word} would change nothing: write a value above 0"),
@@ -87,6 +90,12 @@ impl<'a> Arguments<'a> {
         let [name, value] = [true, false].map(|is_name| self.missing.iter().copied().find(|kind| kind.is_name() == is_name));
         let numeric = value.zip(self.words.iter().copied().find(|word| is_numeric(word)));
         numeric.or(name.zip(self.words.first().copied())).or(value.zip(self.words.last().copied()))
+    }
+
+    /// Removes a word. Returns whether it was there.
+    pub(super) fn take_word(&mut self, word: &str) -> bool {
+        let position = self.words.iter().position(|typed| *typed == word);
+        position.map(|position| self.words.remove(position)).is_some()
     }
 
     pub(super) fn node(&mut self) -> u32 {

@@ -13,11 +13,12 @@ use crate::state::location::Screen;
 use crate::state::{RenderContext, UiState};
 use crate::view_id::ViewId;
 use ratatui::layout::Rect;
-use rumormill_scenario::limits::{DEFAULT_FEE, MAX_MINED_BLOCKS};
+use rumormill_scenario::limits::{DEFAULT_FEE, DEFAULT_MISCONDUCT, MAX_MINED_BLOCKS};
 use rumormill_scenario::preset::{DoubleSpend, Fault};
 use rumormill_scenario::read_fault;
-use rumormill_scenario::state::model::{ChainBlock, ClassTopology, UserCommand};
+use rumormill_scenario::state::model::{ChainBlock, ClassTopology, Misconduct, RunCommand, UserCommand};
 use rumormill_scenario::values::{self, LinkChange};
+use strum::VariantArray;
 
 /// Candidates listed above the command line.
 const MAX_CANDIDATES: usize = 8;
@@ -134,11 +135,38 @@ const COMMANDS: &[Command] = &[
             send(UserCommand::inject(Fault::DoubleSpend { attacker, attempt }, None))
         },
     ),
-    command("undo", "[FAULT]", Requires::Faults, "undoes the last fault, or the one with a number", |arguments| {
-        send(UserCommand::Undo(arguments.take(Kind::Number, |text, _| text.trim_start_matches('#').parse().ok())))
+    command(
+        "misbehave",
+        "[NODE] HOW [TIME]",
+        Requires::Cluster,
+        "has a node break the rules, as in misbehave n3 spam",
+        |arguments| {
+            let how = arguments.take(Kind::Word, |text, _| text.parse().ok());
+            let node = arguments.node();
+            let duration = arguments.duration(None).unwrap_or(DEFAULT_MISCONDUCT);
+            let how = how.ok_or_else(|| format!("misbehave needs one of {}", words_of("misbehave").join(", ")))?;
+            Ok(Outcome::Run(RunCommand::Misbehave { node, how, duration }))
+        },
+    ),
+    command("behave", "[NODE]", Requires::Cluster, "ends a node's misbehavior, and lifts its bans", |arguments| {
+        Ok(Outcome::Run(RunCommand::Behave(arguments.node())))
+    }),
+    command("mining", "[NODE|all] on|off", Requires::Miners, "starts or stops mining, as in mining all off", |arguments| {
+        let is_on = arguments.take(Kind::Word, |text, _| ["off", "on"].iter().position(|word| *word == text)).map(|on| on == 1);
+        let node = if arguments.take_word("all") { None } else { Some(arguments.node()) };
+        Ok(Outcome::Run(RunCommand::Mining { node, is_on: is_on.ok_or("mining needs on or off, as in mining n3 off")? }))
+    }),
+    command("undo", "[FAULT]", Requires::Faults, "undoes your last action, or the fault with a number", |arguments| {
+        match arguments.take(Kind::Number, |text, _| text.trim_start_matches('#').parse().ok()) {
+            None if arguments.ui.is_playground() => Ok(Outcome::Run(RunCommand::UndoLatest)),
+            number => send(UserCommand::Undo(number)),
+        }
     }),
     command("clear", "", Requires::Faults, "undoes all faults", |_| send(UserCommand::ClearFaults)),
-    command("save", "", Requires::Cluster, "saves your changes as a preset", |_| send(UserCommand::SavePreset)),
+    command("save", "[NAME]", Requires::Cluster, "saves your changes as a preset", |arguments| match arguments.words[..] {
+        [] => send(UserCommand::SavePreset),
+        _ => Ok(Outcome::Run(RunCommand::SaveAs(std::mem::take(&mut arguments.words).join(" ")))),
+    }),
     command("connect", "[NODE] ADDRESS", Requires::Peers, "connects a node to an address", |arguments| {
         let address = arguments.address("connect")?;
         send(UserCommand::Connect { node: arguments.node(), address })
@@ -214,6 +242,32 @@ const COMMANDS: &[Command] = &[
     command("quit", "", Requires::Nothing, "ends the run", |_| Ok(Outcome::Perform(Action::Quit))),
 ];
 
+/// What people type for a command that has another name here.
+const OTHER_NAMES: [(&str, &str); 7] = [
+    ("heal", "undo"),
+    ("split", "partition"),
+    ("revive", "restart"),
+    ("crash", "kill"),
+    ("spam", "misbehave"),
+    ("forge", "misbehave"),
+    ("send", "publish"),
+];
+
+/// The fixed words among the arguments of a command.
+fn words_of(command: &str) -> Vec<&'static str> {
+    match command {
+        "misbehave" => Misconduct::VARIANTS.iter().map(|how| how.into_str()).collect(),
+        "mining" => vec!["on", "off", "all"],
+        _ => Vec::new(),
+    }
+}
+
+/// The command that a word which is none probably stands for.
+fn meant_command(word: &str, ui: &UiState) -> Option<&'static Command> {
+    let (_, name) = OTHER_NAMES.iter().find(|(other, _)| *other == word)?;
+    COMMANDS.iter().find(|command| command.name == *name && command.requires.is_met(&ui.snapshot))
+}
+
 /// A block by its height or the start of its id, the newest one first.
 fn find_block<'a>(text: &str, ui: &'a UiState) -> Option<&'a ChainBlock> {
     let text = text.trim_start_matches('#');
@@ -239,12 +293,18 @@ pub(crate) fn run(text: &str, ui: &mut UiState) -> Result<Outcome, String> {
         let effect = (command.parse)(&mut arguments);
         return Err(match (effect, arguments.mistake(), arguments.words.first()) {
             // The word may have been meant as what else is missing.
+            (Err(error), Some((_, word)), _) if !words_of(first).is_empty() => {
+                format!("{}; {error}", Kind::Word.explain(word, ui))
+            }
             (Err(error), Some((kind @ (Kind::Node | Kind::Topology), word)), _) => format!("{}; {error}", kind.explain(word, ui)),
             (_, Some((kind, word)), _) => kind.explain(word, ui),
             (Ok(_), _, Some(word)) if first == "pause" => format!("pause pauses the run; for a node, use pause-node {word}"),
             (Ok(_), _, Some(word)) => format!("unexpected argument '{word}'; usage: {} {}", command.name, command.arguments),
             (effect, ..) => return effect,
         });
+    }
+    if let Some(command) = meant_command(first, ui).filter(|_| find_node(first, ui).is_none() && find_peer(first, ui).is_none()) {
+        return Err(format!("there is no command '{first}', but '{}' {}", command.name, command.help));
     }
     let open = |view| Ok(Outcome::open_view(view));
     if !words.is_empty() {
@@ -295,10 +355,12 @@ fn candidates(text: &str, ui: &UiState) -> Vec<Candidate> {
             ui.selected_node().into_iter().flat_map(|node| &node.absent_peers).filter(|peer| forgets && starts(&peer.address));
         let absent = absent.map(|peer| (format!("{before}{}", peer.address), "not connected".to_owned()));
         let names = nodes.filter(|_| takes_node).chain(peers.filter(|_| takes_peer)).filter(|_| !word.is_empty());
-        let names = names.chain(bans).chain(absent);
+        let fixed = words_of(command.map_or("", |command| command.name)).into_iter().filter(|word| starts(word));
+        let names = fixed.map(|word| (format!("{before}{word}"), String::new())).chain(names).chain(bans).chain(absent);
         return names.take(MAX_CANDIDATES - 1).chain(usage).collect();
     }
     let commands = COMMANDS.iter().filter(|command| command.requires.is_met(&ui.snapshot) && starts(command.name));
+    let commands = commands.chain(meant_command(word, ui));
     let commands = commands.map(|command| match command.arguments {
         "" => (command.name.to_owned(), command.help.to_owned()),
         // With a space, so that the arguments can be typed.
@@ -439,7 +501,7 @@ mod tests {
         assert_eq!(sent("loss n5 n6 2.5%"), link(LinkChange::loss(25_000), LINK_FAULT));
         assert_eq!(sent("bandwidth 1.5MB/s n5 n6"), link(LinkChange::bandwidth(1_500_000), LINK_FAULT));
         assert_eq!(sent("undo #2"), UserCommand::Undo(Some(2)));
-        assert_eq!(sent("undo"), UserCommand::Undo(None));
+        assert_eq!(run("undo", &mut ui()), Ok(Outcome::Run(RunCommand::UndoLatest)));
         assert_eq!(sent("connect n2 127.0.0.1:8081"), UserCommand::Connect { node: 2, address: "127.0.0.1:8081".into() });
         assert_eq!(sent("forget n2 8081"), UserCommand::Forget { node: 2, address: "8081".into() });
         assert!(matches!(sent("pay n1 n2 12.50"), UserCommand::Pay { node: 1, amount: 1_250, to, .. } if to.len() == 64));

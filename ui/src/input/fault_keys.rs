@@ -5,7 +5,7 @@ use super::popup::PopUp;
 use crate::keys::Action;
 use crate::state::UiState;
 use rumormill_scenario::preset::Fault;
-use rumormill_scenario::state::model::{FaultKind, Snapshot, UserCommand};
+use rumormill_scenario::state::model::{FaultKind, RunCommand, Snapshot, UserCommand};
 use rumormill_scenario::values::LinkChange;
 use std::time::Duration;
 
@@ -57,6 +57,7 @@ pub(crate) fn outcome(action: Action, ui: &UiState, link: Result<Option<u32>, St
         Action::Latency => change_link("Latency on", LinkChange::latency(Duration::from_millis(200))),
         Action::Loss => change_link("Loss on", LinkChange::loss(200_000)),
         Action::Bandwidth => change_link("Bandwidth of", LinkChange::bandwidth(50_000)),
+        Action::Undo if ui.is_playground() => Outcome::Run(RunCommand::UndoLatest),
         Action::Undo | Action::UndoSelected | Action::ClearFaults if snapshot.faults.is_empty() => {
             Outcome::Rejected("there is no fault to undo".to_owned())
         }
@@ -183,6 +184,8 @@ mod tests {
     #[test]
     fn undo_applies_to_the_last_or_all_faults() {
         let mut ui = ui();
+        assert_eq!(outcome(Action::Undo, &ui, Ok(None)), Outcome::Run(RunCommand::UndoLatest));
+        ui.play.is_limited = true;
         assert_eq!(outcome(Action::Undo, &ui, Ok(None)), Outcome::Send(UserCommand::Undo(None)));
         assert_eq!(prompt(outcome(Action::ClearFaults, &ui, Ok(None))), ("Undo all 2 faults".into(), UserCommand::ClearFaults));
         ui.show(Arc::new(Snapshot { faults: Vec::new(), ..snapshots::snapshot(snapshots::TICK) }));

@@ -9,4 +9,5 @@ pub(crate) mod edit_keys;
 pub(crate) mod fault_keys;
 pub(crate) mod outcome;
 pub(crate) mod payment;
+pub(crate) mod play_keys;
 pub(crate) mod popup;

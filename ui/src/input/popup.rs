@@ -3,9 +3,9 @@
 use crate::keys::Action;
 use crate::state::input_line::{InputLine, MAX_TEXT};
 use crate::widgets::table::Table;
-use rumormill_scenario::limits::{MAX_LATENCY, MAX_RACE_BLOCKS};
+use rumormill_scenario::limits::{MAX_LATENCY, MAX_MISCONDUCT, MAX_RACE_BLOCKS};
 use rumormill_scenario::preset::{Fault, TimedFault};
-use rumormill_scenario::state::model::UserCommand;
+use rumormill_scenario::state::model::{RunCommand, UserCommand};
 use rumormill_scenario::values::{LinkChange, format};
 use std::borrow::Cow;
 use std::time::Duration;
@@ -17,13 +17,16 @@ enum Unit {
     Blocks,
     /// Thousands of bytes per second.
     Kilobytes,
-    /// Run time, with the label of an unlimited duration.
-    Seconds(&'static str),
+    /// Run time, with the label of an unlimited duration if it can have one.
+    Seconds(Option<&'static str>),
     /// Not a number but a text.
     Text,
     /// 1 for something that is shown, 0 if it is hidden.
     Column,
 }
+
+/// In seconds.
+const DURATIONS: &[u64] = &[5, 10, 20, 30, 60, 120, 300, 600, 1_800, 3_600];
 
 impl Unit {
     /// The values that the arrow keys step through, and the highest value that can be typed. All are within the limits of a
@@ -34,7 +37,8 @@ impl Unit {
             Self::Percent => (&[1, 2, 5, 10, 20, 30, 50, 75, 90, 100], 100),
             Self::Blocks => (&[1, 2, 3, 4, 5, 6, 10, 20], MAX_RACE_BLOCKS as u64),
             Self::Kilobytes => (&[1, 2, 5, 10, 20, 50, 100, 200, 500, 1_000, 10_000], 1_000_000),
-            Self::Seconds(_) => (&[5, 10, 20, 30, 60, 120, 300, 600, 1_800, 3_600], 86_400),
+            Self::Seconds(Some(_)) => (DURATIONS, 86_400),
+            Self::Seconds(None) => (DURATIONS, MAX_MISCONDUCT.as_secs()),
             Self::Column => (&[0, 1], 1),
             Self::Text => (&[], 0),
         }
@@ -79,7 +83,7 @@ impl Field {
 
     pub(crate) fn text(&self) -> String {
         match (self.unit, self.value) {
-            (Unit::Seconds(unlimited), None) => unlimited.to_owned(),
+            (Unit::Seconds(Some(unlimited)), None) => unlimited.to_owned(),
             (_, None) => self.line.text().to_owned(),
             (Unit::Column, Some(value)) => if value == 0 { "hidden" } else { "shown" }.to_owned(),
             (_, Some(0)) => format!("{}: {} applies", self.format(0), self.format(1)),
@@ -106,7 +110,7 @@ impl Field {
         self.typed = false;
         self.value = match (self.value, up) {
             (Some(now), true) => match choices.iter().find(|choice| **choice > now) {
-                None if matches!(self.unit, Unit::Seconds(_)) => None,
+                None if matches!(self.unit, Unit::Seconds(Some(_))) => None,
                 next => Some(next.copied().unwrap_or(now)),
             },
             (Some(now), false) => choices.iter().rev().find(|choice| **choice < now).copied().or(Some(now)),
@@ -205,7 +209,7 @@ pub(crate) struct PopUp {
     /// Why the action may be a mistake, in one sentence each.
     pub warnings: Vec<String>,
     /// `None` if it chooses what is shown. Of a form, the command that its texts change, if it has one yet.
-    command: Option<UserCommand>,
+    command: Option<RunCommand>,
     /// Whether its texts are checked before anything is sent.
     pub is_form: bool,
     pub fields: Vec<Field>,
@@ -215,7 +219,26 @@ pub(crate) struct PopUp {
 
 impl PopUp {
     /// Asks for the details of a command. The values of `command` are the defaults.
-    pub(crate) fn new(title: String, mut command: UserCommand) -> Self {
+    pub(crate) fn new(title: String, command: impl Into<RunCommand>) -> Self {
+        let command = command.into();
+        let (help, fields) = match &command {
+            RunCommand::User(command) => Self::fields_of(command.clone()),
+            RunCommand::Misbehave { duration, .. } => {
+                let lasts = Field::new("lasts", Unit::Seconds(None), Some(duration.as_secs()));
+                ("When it ends, the bans that it has earned are lifted", vec![lasts])
+            }
+            RunCommand::DoubleSpend { attempt, share, .. } => {
+                let share = Field::new("hash power", Unit::Percent, Some((share / PARTS_PER_PERCENT).into()));
+                let confirmations = Field::new("victim waits", Unit::Blocks, Some(attempt.confirmations.into()));
+                ("It borrows the power below, pays, and mines a branch without the payment", vec![share, confirmations])
+            }
+            _ => ("", Vec::new()),
+        };
+        Self { title, help, command: Some(command), fields, ..Self::default() }
+    }
+
+    /// What a command does, and the fields for its details.
+    fn fields_of(mut command: UserCommand) -> (&'static str, Vec<Field>) {
         let (help, detail) = match &command {
             UserCommand::Inject(fault) => details(&fault.kind),
             UserCommand::ClearFaults => ("Restarts killed nodes and restores links", None),
@@ -228,7 +251,7 @@ impl PopUp {
                 ("It is not dialed again; an open connection stays", Some(address))
             }
             UserCommand::Ban { .. } => ("Automatic: 10 s, 1 min, then 10 min; if public, 10 min, 1 day, 7 days", None),
-            UserCommand::Pay { .. } => ("A payment that is in a block cannot be taken back", None),
+            UserCommand::Pay { .. } => ("Once it is in a block, you can no longer cancel it", None),
             UserCommand::Replace { .. } => ("An earlier version can still win, if a miner has it already", None),
             // The other commands have no details.
             _ => ("", None),
@@ -236,8 +259,8 @@ impl PopUp {
         let unlimited = if matches!(command, UserCommand::Ban { .. }) { "automatic" } else { "until undone" };
         let lasts = command
             .duration_mut()
-            .map(|duration| Field::new("lasts", Unit::Seconds(unlimited), duration.map(|duration| duration.as_secs())));
-        Self { title, help, command: Some(command), fields: detail.into_iter().chain(lasts).collect(), ..Self::default() }
+            .map(|duration| Field::new("lasts", Unit::Seconds(Some(unlimited)), duration.map(|duration| duration.as_secs())));
+        (help, detail.into_iter().chain(lasts).collect())
     }
 
     /// Asks which columns to show.
@@ -265,7 +288,7 @@ impl PopUp {
         command: Option<UserCommand>,
         texts: impl IntoIterator<Item = (&'static str, String)>,
     ) -> Self {
-        let form = Self { title, help, command, is_form: true, ..Self::default() };
+        let form = Self { title, help, command: command.map(RunCommand::User), is_form: true, ..Self::default() };
         texts.into_iter().fold(form, |form, (name, text)| form.with_text(name, text))
     }
 
@@ -351,8 +374,24 @@ impl PopUp {
     }
 
     /// The command with the current values.
-    pub(crate) fn command(&self) -> Option<UserCommand> {
+    pub(crate) fn run_command(&self) -> Option<RunCommand> {
         let mut command = self.command.clone()?;
+        match &mut command {
+            RunCommand::User(_) => return self.command().map(RunCommand::User),
+            RunCommand::Misbehave { duration, .. } => *duration = Duration::from_secs(self.number("lasts")?),
+            // The units of the fields keep both values small.
+            RunCommand::DoubleSpend { attempt, share, .. } => {
+                *share = self.number("hash power")? as u32 * PARTS_PER_PERCENT;
+                attempt.confirmations = self.number("victim waits")? as u32;
+            }
+            _ => {}
+        }
+        Some(command)
+    }
+
+    /// The same if it is a [`UserCommand`].
+    pub(crate) fn command(&self) -> Option<UserCommand> {
+        let mut command = self.command.clone()?.into_user()?;
         if let Some(duration) = command.duration_mut() {
             *duration = self.number("lasts").map(Duration::from_secs);
         }

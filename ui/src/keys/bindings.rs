@@ -1,7 +1,9 @@
-//! The key bindings, in the order of the help page and the footer.
+//! The actions with their keys, in the order of the help page, the footer and each group of the menu.
 
 use super::Requires::{self, Class, Cluster, Faults, Live, Pause, Peers, Replay, Speed, Step};
 use super::Scope::{self, Everywhere, Number, PopUp, Views};
+use super::menu::Group::{self, Act, Fail, Links, Misbehave, Peer};
+use super::menu::{MenuEntry, Wording};
 use super::{Action, InputMode, Key, KeyBinding, KeyCode};
 use crate::view_id::ViewId;
 use rumormill_scenario::state::model::Snapshot;
@@ -29,6 +31,7 @@ const fn bind(action: Action, name: &'static str, keys: &'static [Key]) -> KeyBi
         scope: Everywhere,
         requires: Requires::Nothing,
         in_footer: false,
+        menu: None,
         is_custom: false,
     }
 }
@@ -41,6 +44,11 @@ const fn hint(action: Action, name: &'static str, keys: &'static [Key]) -> KeyBi
 /// A fault of the selected node or of its links.
 const fn fault(action: Action, name: &'static str, keys: &'static [Key]) -> KeyBinding {
     hint(action, name, keys).faults(FAULT_VIEWS)
+}
+
+/// It has no key, and is chosen from the menu.
+const fn misconduct(action: Action, name: &'static str) -> KeyBinding {
+    bind(action, name, &[]).views(FAULT_VIEWS).requires(Cluster)
 }
 
 /// A lasting change of a cluster.
@@ -91,10 +99,23 @@ impl KeyBinding {
     const fn help(self, help: &'static str) -> Self {
         Self { help, ..self }
     }
+
+    /// Lists it in the menu, with a sentence on what to watch for.
+    const fn menu(self, group: Group, label: &'static str, advice: &'static str) -> Self {
+        Self { menu: Some(MenuEntry { group, wording: Wording { label, advice }, opposite: None }), ..self }
+    }
+
+    /// What the menu says while the action would take itself back.
+    const fn or(self, label: &'static str, advice: &'static str) -> Self {
+        let Some(entry) = self.menu else { panic!("the binding isn't in the menu") };
+        Self { menu: Some(MenuEntry { opposite: Some(Wording { label, advice }), ..entry }), ..self }
+    }
 }
 
 /// Some terminals send the code of Ctrl-H for Backspace.
 const BACKSPACE: &[Key] = &[key(KeyCode::Backspace), ctrl('h')];
+
+const REFORM: &str = "Its bans are lifted. Watch it reconnect and catch up.";
 
 /// Views with a selected node whose links can be changed.
 const FAULT_VIEWS: &[ViewId] = &[ViewId::Cluster, ViewId::Node, ViewId::Peers];
@@ -155,6 +176,7 @@ pub(crate) fn main_actions(mode: InputMode, snapshot: &Snapshot, shows_diagram: 
             Quit,
         ],
         InputMode::View(ViewId::Cluster) => &[
+            Menu,
             Up,
             Down,
             Ranking,
@@ -180,13 +202,17 @@ pub(crate) fn main_actions(mode: InputMode, snapshot: &Snapshot, shows_diagram: 
             Quit,
         ],
         InputMode::View(ViewId::Node) if snapshot.is_single() => {
-            &[Up, Down, Enter, Pay, Traffic, Connect, Ban, CommandLine, NextPanel, Publish, Filter, Help, Quit]
+            &[Menu, Up, Down, Enter, Pay, Traffic, Connect, Ban, CommandLine, NextPanel, Publish, Filter, Help, Quit]
         }
         _ => return None,
     })
 }
 
 static TABLE: &[KeyBinding] = &[
+    hint(Action::Menu, "menu", &[ch('f')])
+        .views(&[ViewId::Cluster, ViewId::Node, ViewId::Peers, ViewId::Faults])
+        .requires(Peers)
+        .help("Lists what you can do with the selected node, link or peer. So does a right click"),
     hint(Action::Up, "select", &[key(KeyCode::Up), ch('k')]).help("Moves up a row"),
     hint(Action::Down, "select", &[key(KeyCode::Down), ch('j')]).help("Moves down a row"),
     hint(Action::Left, "node", &[key(KeyCode::Left), ch('h')]).views(NODE_VIEWS).help("Shows the previous node"),
@@ -205,55 +231,182 @@ static TABLE: &[KeyBinding] = &[
         .views(&[ViewId::Cluster])
         .requires(Class)
         .help("Enlarges or restores a class's ranking"),
-    fault(Action::Partition, "partition", &[ch('p')]).help("Separates the selected or marked nodes from the rest"),
+    fault(Action::Partition, "partition", &[ch('p')]).help("Separates the selected or marked nodes from the rest").menu(
+        Links,
+        "Partition",
+        "Cuts it off, with any marked nodes. Watch each side mine its own branch of the chain.",
+    ),
     hint(Action::PreviousPanel, "panel", &[key(KeyCode::Left), ch('h')]).views(PANEL_VIEWS).help("Goes to the previous panel"),
     hint(Action::NextPanel, "panel", &[key(KeyCode::Right)]).views(PANEL_VIEWS).help("Goes to the next panel"),
     hint(Action::Back, "back", &[key(KeyCode::Esc), key(KeyCode::Backspace)]).help("Goes back, or closes the help"),
-    bind(Action::Publish, "publish", &[ch('M')]).requires(Peers).help("Publishes a test message, which the Messages view traces"),
-    bind(Action::Mine, "mine", &[ch('N')]).requires(Peers).help("Mines a block on the selected node"),
+    bind(Action::Publish, "publish", &[ch('M')])
+        .requires(Peers)
+        .help("Publishes a test message, which the Messages view traces")
+        .menu(
+            Act,
+            "Send a message",
+            "Each node passes it on to its peers. Watch for the star in Relayed messages and on the map.",
+        ),
+    bind(Action::Mine, "mine", &[ch('N')]).requires(Peers).help("Mines a block on the selected node").menu(
+        Act,
+        "Mine a block now",
+        "Watch the block spread, and join the chain.",
+    ),
     hint(Action::Pay, "pay", &[ch('$')])
         .views(&[ViewId::Cluster, ViewId::Node, ViewId::Peers, ViewId::Payments])
         .requires(Peers)
-        .help("Pays from the selected node's account"),
+        .help("Pays from the selected node's account")
+        .menu(Act, "Pay someone", "Watch the payment spread, and wait for a block to confirm it."),
     payment(Action::Bump, "bump", &[ch('b')]).help("Raises the selected payment's fee"),
     payment(Action::CancelPayment, "cancel", &[ch('c')]).help("Cancels the selected payment"),
-    hint(Action::Traffic, "traffic", &[ch('T')]).requires(Requires::Traffic).help("Toggles a single node's generated payments"),
-    peer(Action::Connect, "connect", &[ch('a')]).help("Connects to an address"),
-    peer(Action::Disconnect, "disconnect", &[ch('X')]).help("Disconnects the selected peer, which may reconnect"),
-    peer(Action::Ban, "ban", &[ch('B')]).help("Bans the selected peer"),
-    single(Action::Connect, "connect", &[ch('a')]).help("Connects a single node to an address"),
-    single(Action::Ban, "ban", &[ch('B')]).help("Bans a single node's selected peer"),
-    peer(Action::Unban, "unban", &[ch('n')]).help("Lifts a ban, listed below the peers"),
+    hint(Action::Traffic, "traffic", &[ch('T')])
+        .requires(Requires::Traffic)
+        .help("Toggles a single node's generated payments")
+        .menu(Act, "Start small payments", "Watch them go out to the peers, and fill the blocks.")
+        .or("Stop small payments", "Watch the blocks get emptier."),
+    peer(Action::Connect, "connect", &[ch('a')]).help("Connects to an address").menu(
+        Peer,
+        "Connect to an address",
+        "Watch the new peer appear in the list.",
+    ),
+    peer(Action::Disconnect, "disconnect", &[ch('X')]).help("Disconnects the selected peer, which may reconnect").menu(
+        Peer,
+        "Disconnect the peer",
+        "Watch it leave the list. It may soon reconnect.",
+    ),
+    peer(Action::Ban, "ban", &[ch('B')]).help("Bans the selected peer").menu(
+        Peer,
+        "Ban the peer",
+        "Watch it move to the end of the list. It can't reconnect until the ban is over.",
+    ),
+    single(Action::Connect, "connect", &[ch('a')]).help("Connects a single node to an address").menu(
+        Peer,
+        "Connect to an address",
+        "Watch the new peer appear in the list.",
+    ),
+    single(Action::Ban, "ban", &[ch('B')]).help("Bans a single node's selected peer").menu(
+        Peer,
+        "Ban the peer",
+        "Watch it move to the end of the list. It can't reconnect until the ban is over.",
+    ),
+    peer(Action::Unban, "unban", &[ch('n')]).help("Lifts a ban, listed below the peers").menu(
+        Peer,
+        "Lift a ban",
+        "Watch the peer reconnect, with a fresh reputation.",
+    ),
     bind(Action::Forget, "forget", &[ch('F')])
         .views(&[ViewId::Node, ViewId::Peers])
         .requires(Peers)
-        .help("Removes an address from the address book"),
-    fault(Action::Kill, "kill", &[ch('x')]).requires(Cluster).help("Kills the selected node, like kill -9"),
-    fault(Action::Restart, "restart", &[ch('r')]).requires(Cluster).help("Restarts the selected node, keeping its data"),
-    fault(Action::Cut, "cut", &[ch('c')]).help("Cuts the selected link, or all of the node's links"),
-    fault(Action::Latency, "latency", &[ch('l')]).help("Adds latency to the selected links"),
-    fault(Action::Loss, "loss", &[ch('d')]).help("Drops packets on the selected links"),
-    fault(Action::Bandwidth, "bandwidth", &[ch('b')]).help("Limits the bandwidth of the selected links"),
-    bind(Action::PauseNode, "pause node", &[ch('z')]).faults(FAULT_VIEWS).help("Pauses or resumes the selected node"),
+        .help("Removes an address from the address book")
+        .menu(Peer, "Forget an address", "The node stops dialing it. Watch it leave the list of missing peers."),
+    fault(Action::Kill, "kill", &[ch('x')]).requires(Cluster).help("Kills the selected node, like kill -9").menu(
+        Fail,
+        "Kill",
+        "Watch the others carry on without it, and see it catch up afterwards.",
+    ),
+    fault(Action::Restart, "restart", &[ch('r')]).requires(Cluster).help("Restarts the selected node, keeping its data").menu(
+        Fail,
+        "Restart",
+        "It keeps its chain. Watch it reconnect, and fetch what it has missed.",
+    ),
+    fault(Action::Cut, "cut", &[ch('c')]).help("Cuts the selected link, or all of the node's links").menu(
+        Links,
+        "Cut",
+        "Nothing gets through. Watch blocks take another route, if there is one.",
+    ),
+    fault(Action::Latency, "latency", &[ch('l')]).help("Adds latency to the selected links").menu(
+        Links,
+        "Add latency",
+        "Watch pings and blocks take longer. Slow blocks cause more forks.",
+    ),
+    fault(Action::Loss, "loss", &[ch('d')]).help("Drops packets on the selected links").menu(
+        Links,
+        "Lose packets",
+        "Lost packets are sent again, so watch the pings jump.",
+    ),
+    fault(Action::Bandwidth, "bandwidth", &[ch('b')]).help("Limits the bandwidth of the selected links").menu(
+        Links,
+        "Limit bandwidth",
+        "With a low limit, watch blocks and pings queue up.",
+    ),
+    bind(Action::PauseNode, "pause node", &[ch('z')])
+        .faults(FAULT_VIEWS)
+        .help("Pauses or resumes the selected node")
+        .menu(Fail, "Pause", "Its connections stay open. Watch how long its peers take to notice.")
+        .or("Resume", "Watch it reconnect and catch up."),
     bind(Action::NextLink, "link", &[ch('o')])
         .faults(&[ViewId::Cluster])
-        .help("Selects each of the node's links in turn, then all of them"),
-    bind(Action::Mark, "mark", &[ch('v')]).faults(&[ViewId::Cluster]).help("Marks or unmarks a node for p, A, L and !"),
-    edit(Action::AddNode, "add", &[ch('A')]).help("Adds a node, linked to the selected and marked ones"),
-    edit(Action::RemoveNode, "remove", &[ch('D')]).help("Removes the selected node"),
+        .help("Selects each of the node's links in turn, then all of them")
+        .menu(Links, "Select one link", "The next fault applies to that link alone. You can also click on a link.")
+        .or("Select the next link", "After the last one, faults apply to all of its links again."),
+    bind(Action::Mark, "mark", &[ch('v')])
+        .faults(&[ViewId::Cluster])
+        .help("Marks or unmarks a node for p, A, L and !")
+        .menu(Links, "Mark the node", "Then select another node, to link the two or to partition them together.")
+        .or("Unmark the node", "It is left out of the next action."),
+    edit(Action::AddNode, "add", &[ch('A')])
+        .help("Adds a node, linked to the selected and marked ones. Its links are slow until it has caught up")
+        .menu(
+            Act,
+            "Bring in a new node",
+            "Its link is slow until it has caught up, so that you can watch it download the chain.",
+        ),
+    edit(Action::RemoveNode, "remove", &[ch('D')]).help("Removes the selected node").menu(
+        Fail,
+        "Leave for good",
+        "Watch whether the others can still reach each other.",
+    ),
     hint(Action::Dismiss, "dismiss", &[ch('D')])
         .views(&[ViewId::Cluster, ViewId::Node])
         .requires(Requires::Operator)
-        .help("Hides a dead node from `watch` and `status`"),
+        .help("Hides a dead node from `watch` and `status`")
+        .menu(Fail, "Dismiss", "It leaves the list until it starts again."),
     bind(Action::NextNetwork, "network", &[ch('o')]).requires(Requires::Watch).help("Shows the next watched network"),
-    edit(Action::ToggleLink, "link", &[ch('L')]).help("Links or unlinks the selected and marked nodes"),
-    edit(Action::HashPower, "hash power", &[ch('H')]).help("Sets the selected node's share of the hash power"),
+    edit(Action::ToggleLink, "link", &[ch('L')])
+        .help("Links or unlinks the selected and marked nodes")
+        .menu(Links, "Link to the marked", "Watch blocks take the shortcut.")
+        .or("Remove the link", "Watch blocks take another route, if there is one."),
+    edit(Action::HashPower, "hash power", &[ch('H')]).help("Sets the selected node's share of the hash power").menu(
+        Act,
+        "Change its hash power",
+        "Watch its share of the blocks change, and the difficulty adjust.",
+    ),
+    bind(Action::Mining, "mining", &[])
+        .views(FAULT_VIEWS)
+        .requires(Requires::Miners)
+        .help("Stops or starts the selected node's mining")
+        .menu(Act, "Stop mining", "It still relays. Watch its color vanish from the new blocks.")
+        .or("Start mining", "Watch for blocks in its color."),
+    bind(Action::AllMining, "all mining", &[])
+        .views(&[ViewId::Cluster])
+        .requires(Requires::Miners)
+        .help("Stops or starts the mining of all nodes")
+        .menu(Act, "Stop all miners", "Watch the chain stand still, and payments pile up.")
+        .or("Start all miners", "Watch the next block take the waiting payments."),
+    misconduct(Action::Spam, "spam")
+        .help("Makes the selected node spam its peers, or stop")
+        .menu(Misbehave, "Spam its peers", "It floods them with pings. Watch its reputation fall, until they ban it.")
+        .or("Stop spamming", REFORM),
+    misconduct(Action::InvalidBlocks, "invalid blocks")
+        .help("Makes the selected node send invalid blocks, or stop")
+        .menu(
+            Misbehave,
+            "Send invalid blocks",
+            "It pays itself twice the reward. Peers check each block, so watch them ban it at once.",
+        )
+        .or("Stop invalid blocks", REFORM),
+    misconduct(Action::ForgedPayments, "forged payments")
+        .help("Makes the selected node forge payments, or stop")
+        .menu(Misbehave, "Forge payments", "Peers check each signature. Watch its reputation fall, until they ban it.")
+        .or("Stop forging", REFORM),
     edit(Action::DoubleSpend, "double spend", &[ch('!')])
-        .help("Makes the selected miner double-spend against the marked node or a peer"),
+        .help("Makes the selected node double-spend against the marked node or a peer, with borrowed hash power")
+        .menu(Misbehave, "Double-spend", "It pays a peer, and takes the coins back. Watch its secret branch race the chain."),
     hint(Action::UndoSelected, "undo this", &[ch('U')]).faults(&[ViewId::Faults]).help("Undoes the selected fault"),
     hint(Action::Undo, "undo", &[ch('u')])
         .faults(&[ViewId::Cluster, ViewId::Node, ViewId::Peers, ViewId::Faults])
-        .help("Undoes the last fault"),
+        .help("Undoes the last fault, misbehavior, link or change of hash power, or says how to get back")
+        .menu(Act, "Undo the last action", "Watch the network recover. If it can't be undone, you are told how to get back."),
     hint(Action::ClearFaults, "clear all", &[ch('C')]).faults(&[ViewId::Faults]).help("Undoes all faults"),
     hint(Action::SavePreset, "save as preset", &[ch('e')])
         .views(&[ViewId::Faults])

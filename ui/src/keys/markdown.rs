@@ -94,6 +94,10 @@ fn controls_time(requires: Requires) -> bool {
 }
 
 fn keys_as_code(binding: &KeyBinding) -> String {
+    if binding.keys.is_empty() {
+        return "In the menu".to_owned();
+    }
+
     let labels = binding.key_labels(GlyphSet::Unicode);
     // In a table, a vertical bar needs a backslash even as code.
     format!("`{}`", labels.replace(' ', "` `").replace('|', "\\|"))

@@ -1,8 +1,9 @@
-//! Key bindings. Dispatch, the footer, the help page and `docs/reference/keys.md` derive from one table, of which users can
+//! Key bindings. Dispatch, the footer, the menu, the help page and `docs/reference/keys.md` derive from one table, of which users can
 //! change the keys.
 
 mod bindings;
 mod markdown;
+pub(crate) mod menu;
 mod summaries;
 
 use crate::style::glyphs::GlyphSet;
@@ -10,6 +11,7 @@ use crate::view_id::ViewId;
 use bindings::KEY_BINDINGS;
 pub(crate) use bindings::main_actions;
 pub use markdown::key_table_markdown;
+use menu::MenuEntry;
 use rumormill_scenario::state::model::{Abilities, Recording, RunKind, Snapshot};
 use std::collections::BTreeSet;
 use std::str::FromStr;
@@ -147,6 +149,15 @@ pub(crate) enum Action {
     EditPayment,
     /// Mines that block again.
     Remine,
+    /// Opens or closes the list of what the selected node, link or peer can do.
+    Menu,
+    /// These three begin their misbehavior, or end it.
+    Spam,
+    InvalidBlocks,
+    ForgedPayments,
+    /// Stops or starts the selected node's mining.
+    Mining,
+    AllMining,
 }
 
 impl Action {
@@ -191,6 +202,8 @@ pub(crate) enum Requires {
     Peers,
     /// The same on the dashboard of one node.
     SingleNode,
+    /// The same outside of a class, whose members mine as their teacher says.
+    Miners,
     Traffic,
     Pause,
     Step,
@@ -219,6 +232,7 @@ impl Requires {
             Self::Cluster => controls.faults && !is_replay && snapshot.ranking.is_none(),
             Self::Peers => controls.peers && !is_replay,
             Self::SingleNode => controls.peers && !is_replay && !controls.faults && !controls.joining,
+            Self::Miners => controls.peers && !is_replay && snapshot.ranking.is_none(),
             Self::Traffic => controls.traffic && !is_replay,
             Self::Pause => controls.pause,
             Self::Step => controls.step,
@@ -239,14 +253,22 @@ impl Requires {
     /// Why it is not met, and where it is.
     pub(crate) const fn reason(self, snapshot: &Snapshot) -> &'static str {
         match self {
-            Self::Faults | Self::Cluster | Self::Peers | Self::SingleNode | Self::Traffic | Self::Members | Self::Operator
+            Self::Faults
+            | Self::Cluster
+            | Self::Peers
+            | Self::SingleNode
+            | Self::Miners
+            | Self::Traffic
+            | Self::Members
+            | Self::Operator
                 if snapshot.recording.is_some() =>
             {
                 "a replay cannot be changed"
             }
             Self::Cluster if snapshot.ranking.is_some() => "only in a cluster: members of a class run on other machines",
+            Self::Miners if snapshot.ranking.is_some() => "in a class, pause a member to stop its mining",
             Self::Faults | Self::Cluster if snapshot.controls.peers => "only in a cluster or a class (watch --listen)",
-            Self::Faults | Self::Cluster | Self::Peers => "this run is read-only (--readonly)",
+            Self::Faults | Self::Cluster | Self::Peers | Self::Miners => "this run is read-only (--readonly)",
             Self::Pause | Self::Step | Self::Speed => "only with --engine simulation, or in a replay",
             Self::Traffic => "only on the dashboard of `rumormill node`",
             Self::SingleNode => "only in Peers",
@@ -266,13 +288,14 @@ pub(crate) struct KeyBinding {
     pub action: Action,
     /// Successive bindings with the same name share it in the footer: `↑↓ move`.
     pub name: &'static str,
-    /// The footer shows the first one.
+    /// The footer shows the first one. A rare action has none, and is only in the menu.
     pub keys: &'static [Key],
     pub scope: Scope,
     pub requires: Requires,
     /// One sentence.
     pub help: &'static str,
     pub in_footer: bool,
+    pub menu: Option<MenuEntry>,
     /// Whether the user chose its keys.
     pub is_custom: bool,
 }
@@ -600,6 +623,28 @@ pub enum Input {
     Click { column: u16, row: u16 },
     Wheel { column: u16, row: u16, up: bool },
     Paste(String),
+}
+
+/// Anything that the user does to the dashboard.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Gesture {
+    Input(Input),
+    /// Selects what is there, and opens its menu.
+    RightClick {
+        column: u16,
+        row: u16,
+    },
+    /// A control outside the dashboard performs one of the [`actions`](crate::App::actions), whatever the user is typing.
+    Action(String),
+    /// The same for a text as the command line takes it.
+    Command(String),
+}
+
+impl From<Input> for Gesture {
+    fn from(input: Input) -> Self {
+        Self::Input(input)
+    }
 }
 
 #[cfg(test)]

@@ -7,6 +7,7 @@ impl KeyBinding {
     pub(crate) fn summary(&self) -> Option<&'static str> {
         use Action::*;
         Some(match self.action {
+            Menu => "menu of actions",
             Up | Down => "select",
             Left | Right => "other node",
             Enter => "open the selection",
@@ -38,7 +39,7 @@ impl KeyBinding {
             AddNode => "add a node",
             RemoveNode => "remove the node",
             ToggleLink => "link marked nodes",
-            Undo => "undo the last fault",
+            Undo => "undo your action",
             ClearFaults => "undo all faults",
             PreviousMark | NextMark => "notable moments",
             Pause => "pause the run",

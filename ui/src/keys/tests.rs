@@ -106,7 +106,7 @@ fn every_view_has_a_key_binding() {
 #[test]
 fn every_binding_has_a_help_text() {
     for binding in KEY_BINDINGS.iter() {
-        assert!(!binding.keys.is_empty(), "{}", binding.name);
+        assert!(!binding.keys.is_empty() || binding.menu.is_some(), "{}", binding.name);
         assert!(binding.help.len() > 10 && !binding.help.ends_with('.'), "{}", binding.help);
     }
 }
@@ -126,7 +126,7 @@ fn key_table_matches_snapshot() {
 #[test]
 fn key_table_lists_every_binding_that_users_can_change() {
     let table = key_table_markdown();
-    let rows = table.lines().filter(|line| line.starts_with("| `") || line.starts_with("- `"));
+    let rows = table.lines().filter(|line| ["| `", "- `", "| In the menu"].iter().any(|start| line.starts_with(start)));
     assert_eq!(rows.count(), KeyMap::default().changeable().count());
 }
 

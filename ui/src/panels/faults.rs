@@ -2,7 +2,7 @@
 
 use crate::canvas::layout;
 use crate::canvas::line_writer::width;
-use crate::keys::Requires;
+use crate::keys::{Action, Requires};
 use crate::state::{Hit, RenderContext};
 use crate::widgets::list::Cursor;
 use ratatui::layout::Rect;
@@ -43,8 +43,11 @@ pub(crate) fn list(ctx: &mut RenderContext<'_>, area: Rect, cursor: &mut Cursor<
     let (theme, faults) = (ctx.theme, &ctx.snapshot.faults);
     let inside = ctx.frame(area, "Active faults", &faults.len().to_string());
     if faults.is_empty() {
-        let hint = "none: inject one in view 1, 2 or 3";
-        return ctx.placeholder(inside, if Requires::Faults.is_met(ctx.snapshot) { hint } else { "none" });
+        let hint = match ctx.key_label(Action::Menu) {
+            Some(key) if Requires::Faults.is_met(ctx.snapshot) => format!("none: press {key} to choose one"),
+            _ => "none".to_owned(),
+        };
+        return ctx.placeholder(inside, &hint);
     }
     let inside = ctx.column_titles(inside, faults.len() * 2, "  #   fault and its line in a preset", "time left");
     // With enough room, each fault has a second row for its line in a preset.

@@ -66,7 +66,8 @@ pub(super) fn draw_row(ctx: &mut RenderContext<'_>, row: Rect, relay: &Relay, is
     let (theme, is_single) = (ctx.theme, ctx.snapshot.is_single());
     let (time, time_columns) = if is_short { (ctx.ui.time(relay.at), ctx.time_columns()) } else { (ctx.ui.moment(relay.at), 8) };
     let Sentence { symbol, mut words, remark } = sentence(ctx, relay);
-    ctx.line(row).skip(1).right(time_columns, &time, theme.label).skip(1).put(symbol, theme.label);
+    let (symbol, style) = if ctx.ui.play.deeds.is_yours(relay) { (ctx.glyphs.yours, theme.ok) } else { (symbol, theme.label) };
+    ctx.line(row).skip(1).right(time_columns, &time, theme.label).skip(1).put(symbol, style);
     let rest = layout::left(layout::inset(row), time_columns as u16 + 3).1;
     if !is_traced(relay.kind) {
         return put(ctx, rest, &words);
@@ -149,6 +150,7 @@ fn sentence(ctx: &RenderContext<'_>, relay: &Relay) -> Sentence {
         RelayKind::Block => return block_sentence(ctx, relay),
         RelayKind::Transaction if let Some(payment) = payment_of(ctx.ui, relay) => return payment_sentence(ctx, payment),
         RelayKind::Transaction => vec![plain("payment "), (relay.id.clone(), theme.label)],
+        RelayKind::Message if ctx.ui.play.deeds.is_yours(relay) => vec![("your message".to_owned(), theme.ok.bold())],
         RelayKind::Message => vec![plain(note)],
         RelayKind::Reorg if let Some(reorg) = snapshot.reorg_of(relay).filter(|_| snapshot.is_single()) => {
             let blocks = format::plural(reorg.deepest, "block", "blocks");

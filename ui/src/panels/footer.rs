@@ -1,16 +1,16 @@
 //! The lines below a page: the worst problem or a message, and the keys.
 
-use super::{faults, problems};
+use super::{faults, latest_action, problems};
 use crate::canvas::layout::{self, Size};
 use crate::canvas::line_writer::width;
 use crate::input::popup::PopUp;
 use crate::keys::{Action, InputMode, KeyBinding, main_actions};
 use crate::state::input_line::InputLine;
+use crate::state::location::Overlay;
 use crate::state::{Hit, RenderContext, UiState};
 use crate::view_id::ViewId;
 use ratatui::layout::Rect;
 use rumormill_scenario::state::model::{ClockMode, NodeState, Problem, ProblemKind, RunKind, Severity};
-use rumormill_scenario::values::format;
 
 /// The keys that a screen puts into the footer.
 #[derive(Clone, Copy)]
@@ -30,6 +30,12 @@ const CONVERSATION: Offer = {
     }
 };
 
+/// Below the menu.
+const MENU: Offer = {
+    use Action::*;
+    Offer { actions: Some(&[Up, Down, Enter, Back]), names: &[(Enter, "do it"), (Back, "close")] }
+};
+
 /// Whether an action that the run supports would do anything at the moment.
 pub(crate) fn has_use(ui: &UiState, action: Action) -> bool {
     let snapshot = &ui.snapshot;
@@ -37,6 +43,7 @@ pub(crate) fn has_use(ui: &UiState, action: Action) -> bool {
         Action::Left | Action::Right | Action::AllNodes | Action::Diagram if ui.listening().is_some() => false,
         Action::Left | Action::Right | Action::AllNodes => !snapshot.is_single(),
         Action::Show(view) => view.applies_to(snapshot),
+        Action::Undo if ui.is_playground() && ui.play.deeds.has_acted => true,
         Action::Undo | Action::UndoSelected | Action::ClearFaults => !snapshot.faults.is_empty(),
         Action::Unban => ui.selected_node().is_some_and(|node| !node.bans.is_empty()),
         Action::Dismiss => ui.selected_node().is_some_and(|node| node.state == NodeState::Down),
@@ -46,6 +53,10 @@ pub(crate) fn has_use(ui: &UiState, action: Action) -> bool {
         Action::Autoplay => snapshot.controls.pause,
         Action::NextCause => ui.shows_diagram(),
         Action::Pay | Action::Mine | Action::DoubleSpend | Action::HashPower => !snapshot.is_chainless,
+        Action::Spam => !ui.play.is_limited,
+        Action::InvalidBlocks | Action::ForgedPayments | Action::Mining | Action::AllMining => {
+            !ui.play.is_limited && !snapshot.is_chainless
+        }
         _ => true,
     }
 }
@@ -53,6 +64,7 @@ pub(crate) fn has_use(ui: &UiState, action: Action) -> bool {
 /// The keys of a view, of the help or of an input.
 pub(crate) fn keys(ctx: &mut RenderContext<'_>, area: Rect, mode: InputMode, popup: Option<&PopUp>) {
     let offer = match mode {
+        _ if ctx.ui.location.shows(Overlay::Menu) => MENU,
         InputMode::View(ViewId::Messages) if ctx.ui.listening().is_some() => CONVERSATION,
         _ => Offer { actions: main_actions(mode, ctx.snapshot, ctx.ui.shows_diagram()), names: &[] },
     };
@@ -122,7 +134,7 @@ pub(crate) fn input(ctx: &mut RenderContext<'_>, area: Rect, prompt: &str, line:
     keys(ctx, layout::left(area, used + 2).1, mode, None);
 }
 
-/// The first of these that there is: a message to the user, a problem that needs attention, an explanation of the selection, the
+/// The first of these that there is: a message to the user, the progress of their latest action, a problem that needs attention, an explanation of the selection, the
 /// active faults, and a problem that resolves by itself. `view` is `None` while all problems are listed.
 pub(crate) fn messages(
     ctx: &mut RenderContext<'_>,
@@ -131,7 +143,7 @@ pub(crate) fn messages(
     explanation: Option<&str>,
     view: Option<ViewId>,
 ) {
-    let (theme, snapshot) = (ctx.theme, ctx.snapshot);
+    let snapshot = ctx.snapshot;
     // The first view of a single node shows its download, and says how to get a peer.
     let is_on_page = |problem: &Problem| {
         snapshot.is_single()
@@ -139,16 +151,14 @@ pub(crate) fn messages(
             && matches!(problem.kind, ProblemKind::NoPeers | ProblemKind::Syncing)
     };
     let worst = snapshot.problems.first().zip(view);
+    // In a cluster, the user has caused the problems. Elsewhere they are news.
+    let is_urgent = snapshot.kind != RunKind::Experiment && worst.is_some_and(|(problem, _)| problem.severity > Severity::Notice);
     match (worst, message, explanation) {
-        (Some((problem, view)), None, _) if problem.severity > Severity::Notice => problems::draw_line(ctx, area, problem, view),
-        (_, Some(message), _) => {
-            let (mut area, symbol) = (layout::inset(area), ctx.glyphs.notice);
-            let hint = format::plural(snapshot.problems.len() as u64, "problem", "problems");
-            if worst.is_some() && width(message) + hint.len() + 8 <= area.width.into() {
-                area = problems::draw_hint(ctx, area, &hint);
-            }
-            ctx.line(area).put(symbol, theme.busy).skip(1).put(message, theme.title);
+        (_, None, _) if let Some(progress) = ctx.ui.play.deeds.progress.as_ref().filter(|_| view.is_some() && !is_urgent) => {
+            latest_action::draw_progress(ctx, area, progress);
         }
+        (Some((problem, view)), None, _) if problem.severity > Severity::Notice => problems::draw_line(ctx, area, problem, view),
+        (_, Some(message), _) => latest_action::draw_message(ctx, area, message, worst.is_some()),
         (_, _, Some(explanation)) => ctx.placeholder(area, explanation),
         _ if !snapshot.faults.is_empty() => faults::short(ctx, area),
         (Some((problem, ViewId::Node)), ..) if is_on_page(problem) => {}

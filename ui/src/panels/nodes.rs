@@ -13,7 +13,7 @@ use crate::widgets::table::{self, Cell, Column, SortKey, Table};
 use ratatui::layout::Rect;
 use ratatui::style::Style;
 use rumormill_node::small_set::SmallSet;
-use rumormill_scenario::state::model::{Known, Node, RunKind, SyncPhase};
+use rumormill_scenario::state::model::{FaultKind, Known, Node, RunKind, Snapshot, SyncPhase};
 use rumormill_scenario::values::format::{self, short_id};
 
 /// A node and its mean reputation.
@@ -87,11 +87,15 @@ fn last_minute(node: &Node) -> impl DoubleEndedIterator<Item = u64> {
 }
 
 /// Returns a function for the cells of a node. Their columns have room for those of all nodes.
-fn cells<'a>(nodes: &'a [Node]) -> impl Fn(&RenderContext<'_>, Row<'a>) -> [Cell<'a>; 16] {
+fn cells<'a>(snapshot: &'a Snapshot) -> impl Fn(&RenderContext<'_>, Row<'a>) -> [Cell<'a>; 16] {
+    let nodes = &snapshot.nodes;
     let [name, state] = name_and_state(nodes, 0);
     let heights = format::exact(nodes.iter().map(|node| node.height).max().unwrap_or(0)).len().max(5) + PARENTHESES;
     let balances = format::coins(nodes.iter().map(|node| node.balance).max().unwrap_or(0)).len().max(8) + PARENTHESES + 1;
     let has_adversaries = nodes.iter().any(|node| node.adversary.is_some());
+    // A node that misbehaves for a moment doesn't get a column, which would take the room of the reputation's bar.
+    let is_for_good = |node: &Node| node.adversary.is_some() && snapshot.active_fault(FaultKind::Other, node.index).is_none();
+    let hostile_columns = if nodes.iter().any(is_for_good) { 8 } else { 0 };
     let groups = nodes.iter().filter_map(|node| node.group.as_deref()).map(width).max().map_or(0, |group| group.clamp(5, 12) + 3);
     let tries = |node: &Node| node.mining.filter(|_| node.is_running()).map_or(0, |mining| mining.tries_per_second);
     let all_tries = nodes.iter().map(tries).fold(0, u64::saturating_add);
@@ -138,8 +142,7 @@ fn cells<'a>(nodes: &'a [Node]) -> impl Fn(&RenderContext<'_>, Row<'a>) -> [Cell
             Column::number(if is_watch { 1 } else { 11 }, "behind", 8 * chain)
                 .cell(unless_zero(node.lag, format::count(node.lag)), numbers),
             Column::number(2, "peers", 6).cell(running(node.peers.len().to_string()), numbers),
-            Column::number(2, "hostile", if has_adversaries { 8 } else { 0 })
-                .cell(unless_zero(hostile, hostile.to_string()), theme.bad),
+            Column::number(2, "hostile", hostile_columns).cell(unless_zero(hostile, hostile.to_string()), theme.bad),
             reputation.map_or(reputations.cell("", numbers), |value| reputations.centered(value, reputation_style(theme, value))),
             Column::number(4, "in/s", rates).cell(running(bandwidth::rate(node, node.rate().0)), numbers),
             Column::number(4, "out/s", rates).cell(running(bandwidth::rate(node, node.rate().1)), numbers),
@@ -276,7 +279,7 @@ impl Nodes {
         let nodes = &ctx.snapshot.nodes;
         let mut drawn = SharedRows::new();
         let Some(first) = nodes.first().filter(|_| !area.is_empty()) else { return drawn };
-        let cells = cells(nodes);
+        let cells = cells(ctx.snapshot);
         // The last column does not touch the frame.
         let (area, strips) = layout::left(area, area.width - strip_columns(ctx, area));
         let room = usize::from(area.width).saturating_sub(SIGN + 1);

@@ -87,6 +87,7 @@ impl Problems {
         let position = (problems.len() > 1).then(|| format!("{} of {}", selected + 1, problems.len()));
         let note = ctx.join([position, Some("Esc closes".to_owned())]);
         let mut rest = ctx.floating_frame(area, "Problems", &note, true);
+        ctx.hit(ctx.last_frame.note, Hit::Action(Action::Back));
         ctx.page_rows = rest.height;
         let Some(chosen) = problems.get(selected) else { return ctx.placeholder(rest, "none") };
         let rows = usize::from(rest.height).saturating_sub(height(chosen) - 1).max(1);

@@ -3,6 +3,7 @@
 use super::feed;
 use crate::canvas::layout::{self, Size};
 use crate::keys::Requires;
+use crate::state::deeds::is_same;
 use crate::state::{Hit, RelayKey, RenderContext, UiState, relay_key};
 use crate::widgets::frame::filter_note;
 use crate::widgets::list::Cursor;
@@ -12,6 +13,10 @@ use rumormill_scenario::limits::MAX_SAMPLE_PAYMENT;
 use rumormill_scenario::state::model::{Node, NodeState, Payment, Relay, RelayKind, Snapshot};
 use std::borrow::Cow;
 use std::iter::successors;
+use std::time::Duration;
+
+/// How long the latest thing that the user has sent stays at the top.
+const PINNED: Duration = Duration::from_secs(60);
 
 /// Whether a text contains another, ignoring the case of ASCII letters. It does not allocate, since it runs for each row and
 /// frame.
@@ -32,6 +37,17 @@ fn is_notable(snapshot: &Snapshot, payment: &Payment) -> bool {
     let is_attacker = payment.sent_by.and_then(|node| snapshot.node(node)).is_some_and(Node::hides_blocks);
     let is_for_user = payment.is_received && payment.transfer.amount > MAX_SAMPLE_PAYMENT;
     payment.is_kept || is_attacker || snapshot.is_single() && (is_for_user || payment.status.is_open())
+}
+
+/// The messages of the snapshot, and those of the user that it no longer has, newest first.
+fn with_yours(ui: &UiState) -> Vec<&Relay> {
+    let mut relays: Vec<&Relay> = ui.snapshot.relays.iter().map(|relay| &**relay).collect();
+    for own in ui.play.deeds.yours(ui.snapshot.clock.elapsed) {
+        if !relays.iter().any(|relay| is_same(relay, own)) {
+            relays.insert(relays.partition_point(|relay| relay.at > own.at), own);
+        }
+    }
+    relays
 }
 
 /// If one of several nodes is shown, a message has the path by which it got there.
@@ -91,6 +107,7 @@ impl Relays {
             }
         };
         let is_omitted = |relay: &Relay| match relay.kind {
+            _ if ui.play.deeds.is_yours(relay) => false,
             RelayKind::Peers => true,
             RelayKind::Transaction if self.is_short => {
                 !feed::payment_of(ui, relay).is_some_and(|payment| is_notable(&ui.snapshot, payment))
@@ -101,11 +118,16 @@ impl Relays {
         let is_kind =
             |relay: &Relay| self.kind.map_or_else(|| !self.filter.is_empty() || !is_omitted(relay), |kind| kind == relay.kind);
         let matches = |relay: &&Relay| is_kind(relay) && passed_node(relay) && matches(relay, &self.filter);
-        let mut matching: Vec<&Relay> = ui.snapshot.relays.iter().map(|relay| &**relay).filter(matches).collect();
+        let mut matching: Vec<&Relay> = with_yours(ui).into_iter().filter(matches).collect();
         if ui.snapshot.is_single() {
             // The payments that a user waits for, or was warned of, come first.
             let now = ui.snapshot.clock.elapsed;
             matching.shared_sort_by_key(|relay| !feed::payment_of(ui, relay).is_some_and(|payment| payment.needs_attention(now)));
+        }
+        if let Some(latest) = ui.play.deeds.yours(ui.snapshot.clock.elapsed).next_back()
+            && ui.snapshot.clock.elapsed < latest.at + PINNED
+        {
+            matching.shared_sort_by_key(|relay| !is_same(relay, latest));
         }
         matching
     }

@@ -67,6 +67,7 @@ impl Screen {
 pub(crate) enum Overlay {
     Help,
     Problems,
+    Menu,
 }
 
 /// A screen, and what the user has chosen on it.

@@ -1,7 +1,9 @@
 //! State shared by all views (the snapshot, the location and the selection), and what panels need to draw.
 
 mod condition;
+pub(crate) mod deeds;
 mod density;
+pub(crate) mod impairments;
 pub(crate) mod input_line;
 pub(crate) mod listening;
 pub(crate) mod location;
@@ -9,6 +11,7 @@ mod networks;
 pub(crate) mod pacing;
 pub(crate) mod peer_rows;
 pub(crate) mod poster;
+mod retarget;
 mod room;
 pub(crate) mod spotlight;
 pub(crate) mod spread;
@@ -20,11 +23,13 @@ pub(crate) use rumormill_scenario::state::diagnosis::Condition;
 
 use crate::canvas::layout;
 use crate::canvas::line_writer::{LineWriter, width};
-use crate::keys::{Action, InputMode, KeyMap};
+use crate::keys::{Action, InputMode, KeyMap, Requires};
 use crate::style::glyphs::Glyphs;
 use crate::style::theme::{Theme, Tint};
 use crate::view_id::{Panel, ViewId};
+use deeds::{Deeds, latest_view};
 use density::Density;
+use impairments::Impairments;
 use listening::Listening;
 use location::{Location, Screen, Visit};
 use networks::Networks;
@@ -33,12 +38,13 @@ use poster::Poster;
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 use ratatui::style::Style;
+use retarget::Retarget;
 use room::Room;
 use rumormill_node::small_map::SmallMap;
 use rumormill_scenario::preset::Stage;
 use rumormill_scenario::state::diagnosis::Assessment;
 use rumormill_scenario::state::model::{
-    MessageCount, Node, Payment, Relay, RelayKind, RunKind, Sequence, Severity, Snapshot, Totals,
+    FaultKind, MessageCount, Node, Payment, Relay, RelayKind, RunCommand, RunKind, Sequence, Severity, Snapshot, Totals,
 };
 use rumormill_scenario::values::format;
 use spotlight::Spotlight;
@@ -63,6 +69,7 @@ pub(crate) struct UiState {
     /// The [key](PeerRow::key) of the selected peer of that node.
     pub peer: Option<String>,
     pub spread: Spread,
+    pub play: Play,
     pub tints: Tints,
     /// The number of nodes that the run began with. The network and the colors depend on it, so that a node that is added moves nothing.
     pub planned: usize,
@@ -74,6 +81,16 @@ pub(crate) struct UiState {
     pub time_zone: TimeZone,
     /// The totals and the messages by kind when the counters were reset.
     counted_before: Option<(Totals, Vec<MessageCount>)>,
+}
+
+/// What the user has done to the run, and what has come of it.
+#[derive(Default)]
+pub(crate) struct Play {
+    pub deeds: Deeds,
+    pub retarget: Retarget,
+    pub impairments: Impairments,
+    /// The program can only receive the commands of earlier releases.
+    pub is_limited: bool,
 }
 
 /// Identifies a message from snapshot to snapshot: by its id, or else by its path and note.
@@ -106,6 +123,13 @@ impl Summary {
             if let Some(position) = peer.node.and_then(|index| snapshot.position(index)) {
                 sums[position].0 += peer.reputation;
                 sums[position].1 += 1;
+            }
+        }
+        // An adversary's reputation is of most interest when its peers have dropped it.
+        for (node, sum) in snapshot.nodes.iter().zip(&mut sums) {
+            if snapshot.active_fault(FaultKind::Other, node.index).is_some() {
+                let views = snapshot.nodes.iter().filter_map(|judge| latest_view(judge, node));
+                *sum = views.fold((0.0, 0), |(sum, count), peer| (sum + peer.reputation, count + 1));
             }
         }
         Self {
@@ -156,7 +180,11 @@ impl UiState {
             self.planned = snapshot.nodes.len();
         }
         self.density.update(&snapshot);
+        self.play.deeds.follow(&snapshot, &self.summary.assessment);
+        self.play.retarget.update(&snapshot);
+        self.play.impairments.update(&snapshot);
         self.spread.catch_up_with_note(&snapshot);
+        self.spread.prefer(self.play.deeds.yours(snapshot.clock.elapsed).next_back());
         let most_peers = snapshot.nodes.iter().map(listed_peers).max().unwrap_or(0);
         self.node_room.update(snapshot.nodes.len(), snapshot.clock.elapsed);
         self.peer_room.update(most_peers, snapshot.clock.elapsed);
@@ -168,6 +196,25 @@ impl UiState {
             self.location.deselect_links();
         }
         self.keep_a_peer_selected();
+    }
+
+    /// Prepares for the outcome of a command.
+    pub(crate) fn await_outcome(&mut self, command: &RunCommand) {
+        if command.changes_network() {
+            self.play.retarget.prepare(&self.snapshot);
+        }
+        self.play.deeds.begin(command, &self.snapshot);
+    }
+
+    /// Forgets what belongs to an earlier run, or to a later moment of a replay.
+    pub(crate) fn start_over(&mut self) {
+        self.spread = Spread::default();
+        self.play = Play { is_limited: self.play.is_limited, ..Play::default() };
+    }
+
+    /// Whether the run is a cluster that takes all commands.
+    pub(crate) fn is_playground(&self) -> bool {
+        !self.play.is_limited && Requires::Cluster.is_met(&self.snapshot)
     }
 
     /// Shows the next of the watched networks. Returns false if there is only one.
@@ -335,6 +382,10 @@ pub(crate) enum Hit {
     Field(usize),
     /// Position of a problem in their list.
     Problem(usize),
+    /// An entry of the menu.
+    Entry(Action),
+    /// The rest of the menu.
+    Menu,
     /// The hint of a key, which does what the key does.
     Action(Action),
 }

@@ -1,12 +1,20 @@
-//! The spread of a block over the network, in slow motion. Everything in it follows from the arrivals that the nodes reported.
+//! The spread of a block over the network, in slow motion, or of what the user has sent. Everything in it follows from the arrivals that the nodes reported.
 
+use super::deeds::is_same;
 use rumormill_scenario::state::model::{Clock, Hop, Node, Relay, RelayKind, Snapshot};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
+/// Ends the title of an animation that takes longer than what it shows.
+pub(crate) const SLOW_MOTION: &str = "in slow motion";
+
 /// How long the spread of a block takes on the screen.
 const LENGTH: Duration = Duration::from_millis(1_500);
+/// The same for what the user has sent, who first has to look over to the map.
+const YOUR_LENGTH: Duration = Duration::from_secs(3);
+/// The longest that it stays while some nodes lack it.
+const YOUR_WAIT: Duration = Duration::from_secs(10);
 /// How long its last picture remains.
 const PAUSE: Duration = Duration::from_millis(500);
 
@@ -20,6 +28,8 @@ pub(crate) struct Spread {
     shown: Duration,
     /// The last block that was shown, or skipped.
     last: Option<Arc<Relay>>,
+    /// The last thing of the user's that was shown, or skipped.
+    yours: Option<Arc<Relay>>,
 }
 
 impl Spread {
@@ -27,14 +37,23 @@ impl Spread {
     pub(crate) fn advance(&mut self, snapshot: &Snapshot, by: Duration) -> bool {
         self.catch_up_with_note(snapshot);
 
+        let is_yours = self.is_yours();
+        let length = self.length();
         if let Some(block) = &mut self.block {
             self.shown += by;
             // It may still be spreading.
-            if let Some(newer) = snapshot.relays.iter().find(|relay| relay.key == block.key && relay.kind == RelayKind::Block) {
+            if let Some(newer) = snapshot.relays.iter().find(|relay| relay.key == block.key && relay.kind == block.kind) {
                 block.clone_from(newer);
             }
             self.arrivals = arrivals(block);
-            if self.shown >= LENGTH + PAUSE {
+            let is_awaited = is_yours && block.seen.0 < block.seen.1 && self.shown < YOUR_WAIT;
+            if self.shown < length + PAUSE || is_awaited {
+                return true;
+            }
+
+            if is_yours {
+                self.skip(snapshot);
+            } else {
                 self.last = self.block.take();
             }
             return true;
@@ -50,6 +69,38 @@ impl Spread {
             self.arrivals = arrivals(block);
         }
         self.block.is_some()
+    }
+
+    /// Interrupts any block for the latest thing that the user has sent, once that has left its node.
+    pub(super) fn prefer(&mut self, yours: Option<&Arc<Relay>>) {
+        let Some(relay) = yours.filter(|relay| has_paths(relay)) else { return };
+        if self.yours.as_ref().is_some_and(|known| is_same(known, relay) || known.at > relay.at) {
+            return;
+        }
+
+        self.yours = Some(Arc::clone(relay));
+        self.block = Some(Arc::clone(relay));
+        self.arrivals = arrivals(relay);
+        self.shown = Duration::ZERO;
+    }
+
+    /// Whether it shows what the user has sent.
+    pub(crate) fn is_yours(&self) -> bool {
+        self.block.as_ref().zip(self.yours.as_ref()).is_some_and(|(shown, yours)| is_same(shown, yours))
+    }
+
+    fn length(&self) -> Duration {
+        if self.is_yours() { YOUR_LENGTH } else { LENGTH }
+    }
+
+    /// `block`, `your message`
+    pub(crate) fn subject(&self) -> &'static str {
+        match self.block.as_ref().map(|shown| shown.kind) {
+            _ if !self.is_yours() => "block",
+            Some(RelayKind::Block) => "your block",
+            Some(RelayKind::Transaction) => "your payment",
+            _ => "your message",
+        }
     }
 
     /// A note is about its own moment, which the replay of an earlier block would contradict. Such a block jumps to its last picture.
@@ -70,7 +121,7 @@ impl Spread {
 
     /// Ends the spread, and skips all blocks so far, because they are no longer the present.
     pub(crate) fn skip(&mut self, snapshot: &Snapshot) {
-        *self = Self { last: snapshot.relays.iter().find(has_spread).cloned(), ..Self::default() };
+        *self = Self { last: snapshot.relays.iter().find(has_spread).cloned(), yours: self.yours.take(), ..Self::default() };
     }
 
     /// The block that [`Self::hops`] is about.
@@ -84,7 +135,7 @@ impl Spread {
 
     /// The time since the first arrival that the picture shows.
     fn now(&self, block: &Relay) -> Duration {
-        block.took.mul_f64((self.shown.as_secs_f64() / LENGTH.as_secs_f64()).min(1.0))
+        block.took.mul_f64((self.shown.as_secs_f64() / self.length().as_secs_f64()).min(1.0))
     }
 
     /// Whether a node has the block already; `None` if no spread is shown, or it does not get the block, as in another partition.
@@ -96,7 +147,7 @@ impl Spread {
     /// Whether a node is below the block and has not got it: the run is paused before that, or the node is cut off.
     pub(crate) fn is_unreached(&self, node: &Node) -> bool {
         let is_below = self.block.as_ref().is_some_and(|block| Some(node.height) < block.height);
-        is_below && !self.arrivals.contains_key(&node.index)
+        (is_below || self.is_yours()) && !self.arrivals.contains_key(&node.index)
     }
 
     /// The hops from the miner to a node that has the block already. They stay until the next block spreads.
@@ -128,14 +179,19 @@ impl Spread {
         let block = self.block.as_ref()?;
         let height = block.height.map(|height| format!(" {height}")).unwrap_or_default();
         let speed = f64::from(clock.measured_percent.unwrap_or(clock.speed_percent)) / 100.0;
-        let slower = LENGTH.as_secs_f64() / block.took.as_secs_f64() * speed;
-        Some(format!("block{height}{}", if slower >= 2.0 { " in slow motion" } else { "" }))
+        let slower = self.length().as_secs_f64() / block.took.as_secs_f64() * speed;
+        let subject = format!("{}{height}", self.subject());
+        Some(if slower >= 2.0 { format!("{subject} {SLOW_MOTION}") } else { subject })
     }
 }
 
 fn has_spread(relay: &&Arc<Relay>) -> bool {
+    relay.kind == RelayKind::Block && has_paths(relay)
+}
+
+fn has_paths(relay: &Relay) -> bool {
     // In very large networks, not all arrivals are known.
-    relay.kind == RelayKind::Block && relay.hops.len() > 1 && relay.is_timed() && relay.hops.len() == relay.seen.0 as usize
+    relay.hops.len() > 1 && relay.is_timed() && relay.hops.len() == relay.seen.0 as usize
 }
 
 fn arrivals(block: &Relay) -> BTreeMap<u32, (Duration, u8)> {

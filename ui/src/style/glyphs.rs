@@ -38,6 +38,8 @@ pub(crate) struct Glyphs {
     /// A block.
     pub message: &'static str,
     pub payment: &'static str,
+    /// What the user has sent.
+    pub yours: &'static str,
     /// A payment on the card of a block.
     pub in_block: &'static str,
     /// The selected row.
@@ -76,6 +78,7 @@ impl Glyphs {
             separator: set.choose("·", "-"),
             message: set.choose("■", "*"),
             payment: set.choose("◇", "$"),
+            yours: set.choose("★", "#"),
             in_block: set.choose("▪", "$"),
             pointer: set.choose("▎", ">"),
             border: set.choose(border::ROUNDED, ASCII_BORDER),

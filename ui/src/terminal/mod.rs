@@ -6,7 +6,7 @@ mod keyboard;
 
 use crate::app::App;
 use crate::app::options::Options;
-use crate::keys::{Action, Input};
+use crate::keys::{Action, Gesture};
 use crate::style::palette::ColorDepth;
 use crate::style::theme::ThemeName;
 use keyboard::Keyboard;
@@ -16,7 +16,7 @@ use ratatui::crossterm::event::{DisableBracketedPaste, DisableMouseCapture, Enab
 use ratatui::crossterm::style::force_color_output;
 use ratatui::crossterm::{cursor, execute, queue, terminal};
 use ratatui::layout::Rect;
-use rumormill_scenario::state::model::{Snapshot, UserCommand};
+use rumormill_scenario::state::model::{RunCommand, Snapshot, UserCommand};
 use std::env;
 use std::io::{self, IsTerminal as _, Write as _};
 use std::mem::ManuallyDrop;
@@ -119,6 +119,21 @@ fn enter(has_mouse: bool) -> io::Result<()> {
 ///
 /// # Errors
 /// If standard input or output is not a terminal, or if the terminal is closed or fails.
+pub fn show(
+    options: Options,
+    mut latest: impl FnMut() -> Option<Arc<Snapshot>>,
+    should_stop: &AtomicBool,
+    mut on_command: impl FnMut(RunCommand),
+    mut on_suspend: impl FnMut(),
+) -> io::Result<()> {
+    let respond = App::respond;
+    open(options, Host { latest: &mut latest, should_stop, respond, on_command: &mut on_command, on_suspend: &mut on_suspend })
+}
+
+/// [`show`] for a program that can only carry out a [`UserCommand`]. The user isn't offered the other actions.
+///
+/// # Errors
+/// Those of [`show`].
 pub fn run(
     options: Options,
     mut latest: impl FnMut() -> Option<Arc<Snapshot>>,
@@ -126,6 +141,16 @@ pub fn run(
     mut on_command: impl FnMut(UserCommand),
     mut on_suspend: impl FnMut(),
 ) -> io::Result<()> {
+    let respond = App::respond_within_limits;
+    let on_command = &mut |command: RunCommand| {
+        if let Some(command) = command.into_user() {
+            on_command(command);
+        }
+    };
+    open(options, Host { latest: &mut latest, should_stop, respond, on_command, on_suspend: &mut on_suspend })
+}
+
+fn open(options: Options, host: Host<'_>) -> io::Result<()> {
     if !io::stdout().is_terminal() || !io::stdin().is_terminal() {
         return Err(io::Error::new(
             io::ErrorKind::Unsupported,
@@ -136,7 +161,6 @@ pub fn run(
     if options.theme != ThemeName::Mono {
         force_color_output(true);
     }
-    let host = Host { latest: &mut latest, should_stop, on_command: &mut on_command, on_suspend: &mut on_suspend };
     let result = Dashboard::open(options, host).and_then(Dashboard::run);
     restore_terminal();
     if result.is_err() {
@@ -146,11 +170,12 @@ pub fn run(
     result
 }
 
-/// The program that runs the dashboard. [`run`] describes the fields.
+/// The program that runs the dashboard. [`show`] describes the fields.
 struct Host<'a> {
     latest: &'a mut dyn FnMut() -> Option<Arc<Snapshot>>,
     should_stop: &'a AtomicBool,
-    on_command: &'a mut dyn FnMut(UserCommand),
+    respond: fn(&mut App, &Gesture) -> Option<RunCommand>,
+    on_command: &'a mut dyn FnMut(RunCommand),
     on_suspend: &'a mut dyn FnMut(),
 }
 
@@ -167,7 +192,7 @@ struct Dashboard<'a> {
     adaptive_colors: Option<ColorDepth>,
     keyboard: Keyboard,
     /// Those that are read and not yet handled.
-    inputs: Vec<Input>,
+    inputs: Vec<Gesture>,
     needs_redraw: bool,
     /// The least time between two frames.
     frame_time: Duration,
@@ -230,7 +255,7 @@ impl<'a> Dashboard<'a> {
             self.last_animation = Instant::now();
         }
         if let Some(command) = self.app.take_due_command() {
-            (self.host.on_command)(command);
+            (self.host.on_command)(command.into());
         }
 
         if let Some(background) = self.keyboard.take_background()
@@ -302,20 +327,22 @@ impl<'a> Dashboard<'a> {
     }
 
     /// Passes an input to the app, and its results to the host and the clipboard. Breaks if the dashboard has to end.
-    fn handle(&mut self, input: &Input) -> io::Result<ControlFlow<()>> {
+    fn handle(&mut self, gesture: &Gesture) -> io::Result<ControlFlow<()>> {
         self.last_input = Instant::now();
         self.needs_redraw = true;
-        if self.app.is_suspend(input) {
-            restore_terminal();
-            (self.host.on_suspend)();
-            return self.return_to_terminal();
-        }
-        if self.app.is_for_terminal(input, Action::Redraw) {
-            self.size = CLEAR;
+        if let Gesture::Input(input) = gesture {
+            if self.app.is_suspend(input) {
+                restore_terminal();
+                (self.host.on_suspend)();
+                return self.return_to_terminal();
+            }
+            if self.app.is_for_terminal(input, Action::Redraw) {
+                self.size = CLEAR;
+            }
         }
 
-        if let Some(command) = self.app.handle(input) {
-            let quits = command == UserCommand::Quit;
+        if let Some(command) = (self.host.respond)(&mut self.app, gesture) {
+            let quits = command == UserCommand::Quit.into();
             (self.host.on_command)(command);
             if quits {
                 return Ok(ControlFlow::Break(()));

@@ -89,7 +89,11 @@ fn full_areas(ctx: &RenderContext<'_>, area: Rect) -> Vec<(Panel, Rect)> {
 
 /// One list below the other. The topology is beside the nodes or above them, if there is room for it.
 fn compact_areas(ctx: &RenderContext<'_>, area: Rect) -> Vec<(Panel, Rect)> {
-    let Stack { top, relays, events, bandwidth, chain } = Stack::new(ctx, area, layout::share(area.height, 48));
+    // The table gets what the other panels can spare, if that is enough for all nodes.
+    let table = Nodes::height(ctx.expected_nodes(), Size::Compact);
+    let spare = area.height.saturating_sub(cards::height(ctx, area) + 2 * MIN_LIST);
+    let rows = layout::share(area.height, 48).max(if table <= spare { table } else { 0 });
+    let Stack { top, relays, events, bandwidth, chain } = Stack::new(ctx, area, rows);
     let (topology, nodes) = match top.width.saturating_sub(TABLE_COLUMNS + 1) {
         columns @ MIN_TOPOLOGY.. if top.height >= 7 => beside(top, columns),
         _ => layout::top(top, if top.height >= 14 { top.height * 3 / 5 } else { 0 }),
@@ -254,6 +258,9 @@ impl View for Cluster {
             Action::Back if ui.here().link_to.is_some() => ui.here_mut().link_to = None,
             Action::Back if !ui.here().marked.is_empty() => ui.location.clear_marks(),
             Action::Back => return Outcome::Back,
+            Action::NextLink if ui.here().link_to.is_none() && ui.snapshot.linked_nodes(ui.node).is_empty() => {
+                return Outcome::Rejected(format!("{} has no links", ui.snapshot.node_name(ui.node)));
+            }
             Action::NextLink => ui.next_link(),
             Action::Mark => ui.toggle_mark(),
             Action::AddNode | Action::RemoveNode | Action::ToggleLink | Action::HashPower | Action::DoubleSpend => {

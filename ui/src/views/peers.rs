@@ -15,7 +15,6 @@ use crate::view_id::{Panel, ViewId};
 use crate::widgets::list::{Scroll, rows};
 use crate::widgets::table::Table;
 use ratatui::layout::Rect;
-use rumormill_scenario::state::model::Node;
 
 const TABLE: Panel = 0;
 const DETAILS: Panel = 1;
@@ -55,7 +54,10 @@ impl View for Peers {
     fn has_panel(&self, ui: &UiState, panel: Panel) -> bool {
         match panel {
             DETAILS => self.table.selected(ui).is_some(),
-            ADDRESS_BOOK => ui.selected_node().is_some_and(Node::is_running),
+            // The nodes of a cluster don't list their addresses.
+            ADDRESS_BOOK => ui
+                .selected_node()
+                .is_some_and(|node| node.is_running() && (node.address_book.is_some() || ui.snapshot.seed.is_none())),
             _ => true,
         }
     }

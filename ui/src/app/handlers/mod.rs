@@ -5,6 +5,7 @@
 
 pub(super) mod contents;
 pub(super) mod help;
+pub(super) mod menu;
 pub(super) mod pages;
 pub(super) mod playback;
 pub(super) mod popup;
@@ -39,6 +40,8 @@ pub(super) enum Handler {
     PopUp,
     /// Opens the list of problems, which then gets every action first.
     Problems,
+    /// The same for the menu.
+    Menu,
     /// The action has had its effect before it is routed.
     Nobody,
 }
@@ -58,6 +61,7 @@ impl Handler {
         use Action::*;
         match action {
             Quit | Publish | Mine | Traffic | Pay | Dismiss => Self::Run,
+            Spam | InvalidBlocks | ForgedPayments | Mining | AllMining => Self::Run,
 
             Freeze | Pause | Step | Faster | Slower => Self::Playback,
             SeekBack | SeekForward | PreviousMark | NextMark | Home | End => Self::Playback,
@@ -83,6 +87,7 @@ impl Handler {
 
             Confirm | Cancel | PreviousField | NextField | Decrease | Increase | DeleteCharacter => Self::PopUp,
             Problems => Self::Problems,
+            Menu => Self::Menu,
 
             // The terminal carries out the first two, and `App::act` the third.
             Suspend | Redraw | Describe => Self::Nobody,

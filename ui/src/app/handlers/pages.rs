@@ -4,6 +4,7 @@
 
 use crate::input::outcome::Outcome;
 use crate::keys::Action;
+use crate::panels::menu::Menu;
 use crate::panels::problems::Problems;
 use crate::state::UiState;
 use crate::state::location::{Location, Overlay, Screen};
@@ -23,6 +24,7 @@ pub(crate) struct Pages {
     conversation: Page,
     pub help: Help,
     pub problems: Problems,
+    pub menu: Menu,
     /// Rows of the panel with the focus in the last frame.
     pub rows: u16,
 }
@@ -35,6 +37,7 @@ impl Default for Pages {
             conversation: Page::new(Box::<ConversationPage>::default()),
             help: Help::default(),
             problems: Problems::default(),
+            menu: Menu::default(),
             rows: 0,
         }
     }

@@ -2,13 +2,13 @@
 
 use crate::input::arguments::find_address;
 use crate::input::outcome::Outcome;
-use crate::input::payment;
+use crate::input::{payment, play_keys};
 use crate::keys::Action;
 use crate::state::UiState;
 use crate::state::peer_rows::PeerRow;
 use crate::views::View;
 use rumormill_scenario::preset::Fault;
-use rumormill_scenario::state::model::UserCommand;
+use rumormill_scenario::state::model::{RunCommand, UserCommand};
 
 pub(crate) fn perform(action: Action, view: &dyn View, ui: &UiState) -> Outcome {
     match action {
@@ -21,13 +21,16 @@ pub(crate) fn perform(action: Action, view: &dyn View, ui: &UiState) -> Outcome 
             let peer = view.selected_peer(ui).and_then(PeerRow::connected);
             Outcome::Prompt(payment::form(ui, peer))
         }
+        Action::Spam | Action::InvalidBlocks | Action::ForgedPayments | Action::Mining | Action::AllMining => {
+            play_keys::outcome(action, ui)
+        }
         _ => Outcome::Nothing,
     }
 }
 
 /// Replaces what the user has typed for an address by the one that it stands for, if the dashboard knows it.
-pub(crate) fn with_known_address(mut command: UserCommand, ui: &UiState) -> UserCommand {
-    if let UserCommand::Connect { address, .. } | UserCommand::Forget { address, .. } = &mut command
+pub(crate) fn with_known_address(mut command: RunCommand, ui: &UiState) -> RunCommand {
+    if let RunCommand::User(UserCommand::Connect { address, .. } | UserCommand::Forget { address, .. }) = &mut command
         && let Some(known) = find_address(address, ui)
     {
         *address = known;
@@ -36,8 +39,10 @@ pub(crate) fn with_known_address(mut command: UserCommand, ui: &UiState) -> User
 }
 
 /// Whether a command is what nodes are marked for.
-pub(crate) const fn uses_up_marks(command: &UserCommand) -> bool {
-    let UserCommand::Inject(fault) = command else { return false };
+pub(crate) const fn uses_up_marks(command: &RunCommand) -> bool {
+    let RunCommand::User(UserCommand::Inject(fault)) = command else {
+        return matches!(command, RunCommand::AddSlowly { .. } | RunCommand::DoubleSpend { .. });
+    };
     matches!(
         fault.kind,
         Fault::Connect { .. } | Fault::Unlink { .. } | Fault::Partition { .. } | Fault::Add { .. } | Fault::DoubleSpend { .. }

@@ -170,7 +170,7 @@ fn regions_are_named_on_the_first_page() {
 
 #[test]
 fn spread_of_a_block_tells_that_it_is_slow() {
-    for (width, height) in [(130, 40), (100, 30)] {
+    for (width, height) in [(130, 40), (100, 30), (80, 24)] {
         let mut app = app();
         assert!(app.animate(Duration::from_millis(100)));
         let shown = text(&drawn(&mut app, width, height));

@@ -40,6 +40,8 @@ fn check_key(action: Action) {
         Action::NextStep | Action::PreviousStep | Action::Autoplay => super::stage::check_slide_key(action),
         // They need real blocks, which `tests/integration/stories/controls.rs` has.
         Action::EditPayment | Action::Remine => {}
+        // The tests of the menu have them.
+        Action::Menu | Action::Mining | Action::AllMining | Action::Spam | Action::InvalidBlocks | Action::ForgedPayments => {}
         Action::Show(view) => {
             act(&mut app, action);
             assert_eq!(app.ui.view(), view);

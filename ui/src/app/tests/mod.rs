@@ -88,6 +88,7 @@ mod dozen;
 mod keys;
 mod layout;
 mod location;
+mod menu;
 mod network;
 mod payments;
 mod peers;

@@ -7,7 +7,7 @@ use rumormill_scenario::state::model::{FaultKind, Problem, ProblemKind, Subject}
 
 fn act(app: &mut App, action: Action) -> Option<UserCommand> {
     page(app);
-    app.perform(action)
+    app.perform(action)?.into_user()
 }
 
 /// Draws the page, then changes the snapshot.

@@ -195,7 +195,10 @@ fn note(ctx: &RenderContext<'_>, rows: u16, columns: u16) -> String {
     let has_earlier = snapshot.chain.iter().any(|block| block.is_secret && block.earlier.is_some());
     let at_least = if has_earlier { "at least " } else { "" };
     let heaviest = heaviest_branch(snapshot).map(|branch| format!("{} has more work", ctx.theme.branch(branch).0));
+    let adjustment = ctx.ui.play.retarget.describe();
+    let is_steady = adjustment.is_none();
     let notes = [
+        adjustment,
         (secret > 0).then(|| format!("{mark}: {at_least}{}", format::plural(secret, "secret block", "secret blocks"))),
         ctx.ui.selected_node().and_then(|node| Some((node, node.final_height?))).map(|(node, height)| {
             let whose = if snapshot.is_single() { String::new() } else { format!(" for {}", node.name) };
@@ -205,6 +208,7 @@ fn note(ctx: &RenderContext<'_>, rows: u16, columns: u16) -> String {
         snapshot.chain.iter().any(|block| block.stream > 0).then(|| "a row for each stream".to_owned()),
         (rows > 2).then(|| format!("{} is a payment", ctx.glyphs.in_block)),
         block_time(snapshot, ctx.ui.selected_node().and_then(|node| node.branch))
+            .filter(|_| is_steady)
             .map(|time| format!("a block every {}", format::millis(time))),
     ];
     let mut texts = (0..=notes.len()).rev().map(|count| ctx.join(notes[..count].iter().cloned()));

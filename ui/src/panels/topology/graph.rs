@@ -1,22 +1,24 @@
 //! The network as a graph: each node at its place, and a line for each link.
 
-use super::links::{self, DrawnLink, Lines, MAX_LABELS};
-use super::places::{CARD_MARGIN, Place, Places};
-use super::routes::{self, Route, Router};
-use super::{Metric, counts, legend, picture, points};
+use super::links::{self, DrawnLink, Kind, Lines, MAX_LABELS};
+use super::places::{CARD_MARGIN, Places};
+use super::routes::{Route, Router};
+use super::{Metric, counts, labels, legend, picture, points};
 use crate::canvas::layout;
 use crate::canvas::line_writer::width;
 use crate::panels::values::Colors;
-use crate::state::RenderContext;
+use crate::state::{Hit, RenderContext};
 use ratatui::layout::{Margin, Rect};
 use rumormill_scenario::preset::Subject;
 use rumormill_scenario::state::model::Layout;
 
 /// Rows from which a graph has one to spare for its legend.
 const ROOM_FOR_LEGEND: u16 = 9;
+/// Among more lines, a click could mean any of several.
+const MAX_CLICKABLE: usize = 100;
 
 pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, lines: Lines, metric: Metric, colors: Option<&Colors<'_>>) {
-    let inside = ctx.frame(area, "Network", &note(ctx, lines, metric, colors));
+    let inside = ctx.frame(area, "Network", &note(ctx, area, lines, metric, colors));
     let needs_legend = colors.is_some() || lines != Lines::All || !counts::named(ctx).is_empty();
     let has_legend = needs_legend || inside.height >= ROOM_FOR_LEGEND;
     let (drawing, legend) = layout::bottom(inside, has_legend.into());
@@ -40,7 +42,8 @@ pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, lines: Lines, metric
     if has_cuts || ctx.poster.is_none() {
         draw_dividers(ctx, drawing, &dividers, has_cuts);
     }
-    draw_labels(ctx, drawing, &chosen.drawn, &places, &router);
+    make_clickable(ctx, &chosen.drawn, &routes);
+    labels::draw(ctx, drawing, &chosen.drawn, &places, &router);
     draw_blocks(ctx, &router);
     points::draw(ctx, drawing, &places, colors);
 
@@ -55,9 +58,9 @@ pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, lines: Lines, metric
     ctx.mark_undrawn_links(chosen.left_out.len() + covered, if are_all_cut { "cut " } else { "" });
 }
 
-fn note(ctx: &RenderContext<'_>, lines: Lines, metric: Metric, colors: Option<&Colors<'_>>) -> String {
+fn note(ctx: &RenderContext<'_>, area: Rect, lines: Lines, metric: Metric, colors: Option<&Colors<'_>>) -> String {
     match metric {
-        Metric::Off => super::note(ctx, colors),
+        Metric::Off => super::note(ctx, area, colors),
         _ if ctx.snapshot.links.len() > MAX_LABELS && lines != Lines::OfSelected => "too many links to label".to_owned(),
         Metric::Bandwidth => "links: bandwidth".to_owned(),
         Metric::Rtt => "links: ping".to_owned(),
@@ -139,16 +142,19 @@ fn draw_dividers(ctx: &mut RenderContext<'_>, area: Rect, columns: &[u16], has_c
     }
 }
 
-/// Writes the label of each link near its middle. Without a free place, it is left out.
-fn draw_labels(ctx: &mut RenderContext<'_>, area: Rect, links: &[DrawnLink], places: &[Place], router: &Router<'_>) {
-    let style = ctx.theme.text;
-    let mut taken: Vec<Rect> = places.iter().map(|place| place.label).collect();
-    for link in links {
-        let Some(label) = &link.label else { continue };
-        let route = router.route(link.ends.0, link.ends.1);
-        if let Some(place) = routes::label_place(&route, width(label) as u16, area, &taken) {
-            ctx.line(place).put(label, style);
-            taken.push(place);
+/// A line is thin, so the cells on either side of it count too.
+fn make_clickable(ctx: &mut RenderContext<'_>, links: &[DrawnLink], routes: &[(Route, Kind)]) {
+    if links.len() > MAX_CLICKABLE || ctx.poster.is_some() {
+        return;
+    }
+
+    let nodes = &ctx.snapshot.nodes;
+    for (link, (route, _)) in links.iter().zip(routes) {
+        let Some((from, to)) = nodes.get(link.ends.0).zip(nodes.get(link.ends.1)) else { continue };
+        let mut cells: Vec<_> = route.cells().flatten().collect();
+        cells.dedup();
+        for cell in cells {
+            ctx.hit(Rect::new(cell.x.saturating_sub(1), cell.y, 3, 1), Hit::Link(from.index, to.index));
         }
     }
 }

@@ -1,7 +1,7 @@
 //! Explains the symbols of nodes and the lines of links.
 
 use super::counts;
-use super::links::{Kind, Lines};
+use super::links::{self, Kind, Lines};
 use crate::canvas::line_writer::width;
 use crate::state::{Condition, RenderContext};
 use ratatui::layout::Rect;
@@ -9,8 +9,9 @@ use ratatui::style::Style;
 use rumormill_node::shared_sort::SharedSort;
 use rumormill_scenario::values::format;
 
-const UNUSUAL_LINES: [(Kind, &str); 7] = [
+const UNUSUAL_LINES: [(Kind, &str); 8] = [
     (Kind::Cut, "cut"),
+    (Kind::Impaired, "slowed"),
     (Kind::Troubled, "in trouble"),
     (Kind::Hostile, "to an adversary"),
     (Kind::Punched, "punched"),
@@ -89,12 +90,13 @@ pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, lines: Lines, drawn:
     }
     entries.extend(states(ctx));
     for (kind, text) in UNUSUAL_LINES {
-        if drawn.contains(&kind) {
+        if drawn.iter().any(|drawn| drawn.unselected() == kind) {
             entries.push(of_line(ctx, kind, text.to_owned()));
         }
     }
     if ctx.ui.spread.is_running() {
-        entries.push((ctx.glyphs.message, ctx.theme.title, "block".to_owned()));
+        let (symbol, style) = links::traveler(ctx);
+        entries.push((symbol, style, ctx.ui.spread.subject().to_owned()));
         entries.extend(
             (!ctx.ui.summary.has_fork).then(|| (ctx.glyphs.starting, ctx.theme.label, "does not have it yet".to_owned())),
         );

@@ -3,6 +3,7 @@
 use super::routes::Route;
 use super::{Metric, counts};
 use crate::state::RenderContext;
+use crate::state::impairments::Impairments;
 use crate::widgets::dots::Dots;
 use ratatui::layout::Rect;
 use ratatui::style::Style;
@@ -55,14 +56,32 @@ pub(super) enum Kind {
     Flooded,
     /// One end finds the other silent, is flooded by it, or has penalized it.
     Troubled,
+    /// A fault has added latency or loss, or limits its bandwidth.
+    Impaired,
     Cut,
     /// It is one of those that the note counts for a node.
     Named,
     /// The user has chosen it, or the note names its latency.
     Selected,
+    /// The user has chosen it, and it still shows what a fault has done to it.
+    SelectedImpaired,
+    SelectedCut,
 }
 
 impl Kind {
+    pub(super) fn is_selected(self) -> bool {
+        self >= Self::Selected
+    }
+
+    /// The same for a link that isn't selected.
+    pub(super) const fn unselected(self) -> Self {
+        match self {
+            Self::SelectedImpaired => Self::Impaired,
+            Self::SelectedCut => Self::Cut,
+            other => other,
+        }
+    }
+
     pub(super) fn style(self, ctx: &RenderContext<'_>) -> Style {
         match self {
             Self::Faint => ctx.theme.border,
@@ -75,8 +94,8 @@ impl Kind {
             Self::Slow | Self::Normal => ctx.theme.link,
             Self::Punched => ctx.theme.accent,
             Self::Busy => ctx.theme.hot,
-            Self::Hostile | Self::Flooded | Self::Cut => ctx.theme.bad,
-            Self::Troubled => ctx.theme.warn,
+            Self::Hostile | Self::Flooded | Self::Cut | Self::SelectedCut => ctx.theme.bad,
+            Self::Troubled | Self::Impaired | Self::SelectedImpaired => ctx.theme.warn,
             Self::Named | Self::Selected => ctx.theme.title,
         }
     }
@@ -84,11 +103,11 @@ impl Kind {
     /// A piece of such a line, for a legend.
     pub(super) fn sample(self, ctx: &RenderContext<'_>) -> (&'static str, Style) {
         let (unicode, ascii) = match self {
-            Self::Faint | Self::Slow => ("··", "- -"),
+            Self::Faint | Self::Slow | Self::Impaired | Self::SelectedImpaired => ("··", "- -"),
             Self::Normal | Self::Hostile | Self::Named => ("──", "---"),
             Self::Punched => ("┄┄", "- -"),
             Self::Busy | Self::Flooded | Self::Selected => ("━━", "==="),
-            Self::Troubled | Self::Cut => ("╌╌", "- -"),
+            Self::Troubled | Self::Cut | Self::SelectedCut => ("╌╌", "- -"),
         };
         (ctx.glyphs.set.choose(unicode, ascii), self.style(ctx))
     }
@@ -97,6 +116,8 @@ impl Kind {
 /// Tells the kind of each link of a network.
 pub(super) struct Kinds<'a> {
     snapshot: &'a Snapshot,
+    /// A poster leaves the faults to its notes.
+    impairments: Option<&'a Impairments>,
     selected: Option<(u32, LinkEnd)>,
     troubled: BTreeSet<(u32, LinkEnd)>,
     busy_rate: u64,
@@ -111,6 +132,7 @@ impl<'a> Kinds<'a> {
         let highest_rate = snapshot.links.iter().map(|link| link.rate).max().unwrap_or(0);
         Self {
             snapshot,
+            impairments: ctx.poster.is_none().then_some(&ctx.ui.play.impairments),
             selected: ctx.ui.here().link_to.map(|to| between(ctx.ui.node, to)),
             troubled: troubled_pairs(snapshot),
             busy_rate: BUSY_RATE.max(highest_rate / 100 * BUSY_SHARE),
@@ -125,10 +147,15 @@ impl<'a> Kinds<'a> {
         let adversaries =
             nodes(link).filter(|node| self.snapshot.node(*node).is_some_and(|node| node.adversary.is_some())).count();
         let is_busy = link.rate >= self.busy_rate;
+        let is_selected = self.selected == Some(ends);
+        let is_impaired = self.impairments.is_some_and(|impairments| impairments.describe(link).is_some());
 
         match adversaries {
-            _ if self.selected == Some(ends) => Kind::Selected,
+            _ if is_selected && link.cut => Kind::SelectedCut,
+            _ if is_selected && is_impaired => Kind::SelectedImpaired,
+            _ if is_selected => Kind::Selected,
             _ if link.cut => Kind::Cut,
+            _ if is_impaired => Kind::Impaired,
             _ if self.named_latency.is_some() && link.latency() == self.named_latency => Kind::Selected,
             0 if self.named_node.is_some_and(|node| is_of(link, node)) => Kind::Named,
             0 if is_busy => Kind::Busy,
@@ -222,7 +249,7 @@ pub(super) fn choose<'a>(ctx: &RenderContext<'a>, lines: Lines, metric: Metric, 
         let is_ordinary = matches!(kind, Kind::Normal | Kind::Slow | Kind::Busy);
         let kind = if lines == Lines::Faint && is_ordinary { Kind::Faint } else { kind };
         let has_label = ctx.snapshot.links.len() <= MAX_LABELS || lines == Lines::OfSelected && is_of(link, ctx.ui.node);
-        chosen.drawn.push(DrawnLink { ends, kind, label: if has_label { label(link, metric) } else { None } });
+        chosen.drawn.push(DrawnLink { ends, kind, label: if has_label { label(ctx, link, metric) } else { None } });
     }
     chosen
 }
@@ -234,16 +261,18 @@ fn is_of(link: &Link, node: u32) -> bool {
 fn is_wanted(ctx: &RenderContext<'_>, lines: Lines, link: &Link, kind: Kind) -> bool {
     // All members of a class report to the dashboard, n0. That would hide how they are linked.
     if ctx.snapshot.ranking.is_some() && link.from == 0 {
-        return kind == Kind::Selected || link.to == LinkEnd::Node(ctx.ui.node);
+        return kind.is_selected() || link.to == LinkEnd::Node(ctx.ui.node);
     }
     lines != Lines::OfSelected || is_of(link, ctx.ui.node) || kind >= Kind::Troubled
 }
 
-fn label(link: &Link, metric: Metric) -> Option<String> {
+fn label(ctx: &RenderContext<'_>, link: &Link, metric: Metric) -> Option<String> {
     match metric {
         Metric::Bandwidth if !link.cut => Some(format::rate(link.rate)),
         Metric::Rtt if !link.cut => link.rtt.map(format::millis),
-        _ => None,
+        _ if ctx.poster.is_some() => None,
+        _ if link.cut => Some("cut".to_owned()),
+        _ => ctx.ui.play.impairments.describe(link),
     }
 }
 
@@ -257,10 +286,14 @@ pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, routes: &[(Route, Ki
     dots.paint(ctx.buf, ctx.glyphs.set, |rank| styles[usize::from(rank)]);
 }
 
+/// The symbol of what is on its way.
+pub(super) fn traveler(ctx: &RenderContext<'_>) -> (&'static str, Style) {
+    if ctx.ui.spread.is_yours() { (ctx.glyphs.yours, ctx.theme.ok.bold()) } else { (ctx.glyphs.message, ctx.theme.title) }
+}
+
 /// Draws a copy of a block at a share of its way. It stays clear of the ends, which are drawn later.
 pub(super) fn draw_block(ctx: &mut RenderContext<'_>, route: &Route, share: f64) {
-    let symbol = ctx.glyphs.message;
-    let style = ctx.theme.title;
+    let (symbol, style) = traveler(ctx);
     ctx.line(route.cell(0.08 + 0.84 * share)).put(symbol, style);
 }
 
@@ -279,13 +312,13 @@ fn draw_line(dots: &mut Dots, from: (i32, i32), to: (i32, i32), kind: Kind, spac
     let is_flat = (to.0 - from.0).abs() > (to.1 - from.1).abs();
     // A troubled link has short dashes and a cut one long ones. A slow one lacks every third dot, and a punched one every other. A
     // faint one counts its few dots from its own start, because those of many lines would line up into links that don't exist.
-    let keep = |x: i32, y: i32| match (kind, is_flat) {
+    let keep = |x: i32, y: i32| match (kind.unselected(), is_flat) {
         (Kind::Troubled, true) => x % 4 < 2,
         (Kind::Troubled, false) => y % 4 < 2,
         (Kind::Cut, true) => x / 2 % 2 == 0,
         (Kind::Cut, false) => y / 4 % 2 == 0,
-        (Kind::Slow, true) => x % 3 != 0,
-        (Kind::Slow, false) => y % 3 != 0,
+        (Kind::Slow | Kind::Impaired, true) => x % 3 != 0,
+        (Kind::Slow | Kind::Impaired, false) => y % 3 != 0,
         (Kind::Faint, true) => (x - from.0) % spacing == 0,
         (Kind::Faint, false) => (y - from.1) % spacing == 0,
         (Kind::Punched, true) => x % 2 == 0,
@@ -293,7 +326,7 @@ fn draw_line(dots: &mut Dots, from: (i32, i32), to: (i32, i32), kind: Kind, spac
         _ => true,
     };
     dots.line(from, to, kind as u8, keep);
-    if matches!(kind, Kind::Busy | Kind::Flooded | Kind::Selected) {
+    if matches!(kind, Kind::Busy | Kind::Flooded) || kind.is_selected() {
         // Twice as thick, so that it differs without colors.
         let beside = |(x, y): (i32, i32)| if is_flat { (x, y + 1) } else { (x + 1, y) };
         dots.line(beside(from), beside(to), kind as u8, keep);

@@ -5,6 +5,7 @@
 pub(crate) mod counts;
 mod graph;
 mod groups;
+mod labels;
 mod legend;
 mod links;
 pub(crate) mod matrix;
@@ -18,10 +19,15 @@ pub(super) use legend::draw_states;
 use super::cells::{self, CellContent};
 use super::values::{self, Colors};
 use crate::canvas::layout::Size;
+use crate::canvas::line_writer::width;
 use crate::state::RenderContext;
+use crate::state::spread::SLOW_MOTION;
 use picture::{Picture, Setting};
 use ratatui::layout::Rect;
 use strum::VariantArray;
+
+/// Columns of the frame's upper edge that its note can't have: the title, the corners and the spaces.
+const AROUND_NOTE: usize = 16;
 
 /// The labels of links.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, VariantArray)]
@@ -93,9 +99,15 @@ fn inside(ctx: &RenderContext<'_>, area: Rect) -> Rect {
 }
 
 /// What the frame says about the colors of the nodes, or else about the block on its way.
-fn note(ctx: &RenderContext<'_>, colors: Option<&Colors<'_>>) -> String {
-    match colors {
-        Some(colors) => format!("colors: {}", colors.name),
-        None => ctx.ui.spread.title(&ctx.snapshot.clock).unwrap_or_default(),
+fn note(ctx: &RenderContext<'_>, area: Rect, colors: Option<&Colors<'_>>) -> String {
+    if let Some(colors) = colors {
+        return format!("colors: {}", colors.name);
     }
+
+    let title = ctx.ui.spread.title(&ctx.snapshot.clock).unwrap_or_default();
+    // Without these words, the picture would seem to contradict the other panels.
+    if title.ends_with(SLOW_MOTION) && width(&title) + AROUND_NOTE > usize::from(area.width) {
+        return SLOW_MOTION.to_owned();
+    }
+    title
 }

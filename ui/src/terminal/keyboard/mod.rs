@@ -8,7 +8,7 @@ mod sequences;
 mod unix;
 
 use super::background::{self, Answers};
-use crate::keys::{Input, Key, KeyCode};
+use crate::keys::{Gesture, Input, Key, KeyCode};
 use crate::style::contrast::Rgb;
 #[cfg(not(unix))]
 use console::Events;
@@ -29,7 +29,7 @@ impl Keyboard {
     }
 
     /// Returns the inputs that arrive within `wait`. It can return earlier without any.
-    pub(super) fn read(&mut self, wait: Duration) -> io::Result<Vec<Input>> {
+    pub(super) fn read(&mut self, wait: Duration) -> io::Result<Vec<Gesture>> {
         let mut inputs = Vec::new();
         for event in self.events.read(wait)? {
             let Some(mut event) = self.answers.filter(event, Instant::now()) else { continue };
@@ -40,15 +40,15 @@ impl Keyboard {
                 && key.modifiers.contains(KeyModifiers::ALT)
             {
                 key.modifiers.remove(KeyModifiers::ALT);
-                inputs.push(Input::Key(Key { code: KeyCode::Esc, control: false }));
+                inputs.push(Input::Key(Key { code: KeyCode::Esc, control: false }).into());
             }
-            inputs.extend(input_of(event));
+            inputs.extend(gesture_of(event));
         }
         Ok(inputs)
     }
 
     /// Gives the terminal a moment to tell its background, so that the first frame has the right colors. Returns the keys typed meanwhile.
-    pub(super) fn await_background(&mut self) -> io::Result<Vec<Input>> {
+    pub(super) fn await_background(&mut self) -> io::Result<Vec<Gesture>> {
         let asked = Instant::now();
         self.answers.expect(asked);
 
@@ -68,6 +68,13 @@ impl Keyboard {
 }
 
 /// Translates an event of the terminal, if the dashboard uses it.
+fn gesture_of(event: Event) -> Option<Gesture> {
+    if let Event::Mouse(event::MouseEvent { kind: MouseEventKind::Down(MouseButton::Right), column, row, .. }) = event {
+        return Some(Gesture::RightClick { column, row });
+    }
+    input_of(event).map(Gesture::Input)
+}
+
 fn input_of(event: Event) -> Option<Input> {
     match event {
         // Some terminals report releases too.

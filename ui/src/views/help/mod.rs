@@ -22,6 +22,9 @@ struct HelpLine {
 const HEADING: usize = 1;
 const TEXT: usize = 3;
 
+const MOUSE: &str =
+    "Click on a node, a link, a row or a key. To select text, hold Shift while you drag, or Option or Fn on a Mac";
+
 /// The help page while it is open.
 #[derive(Default)]
 pub(crate) struct Help {
@@ -54,6 +57,10 @@ impl Help {
             return ctx.placeholder(inside, "no word or key with this description; Esc clears the search");
         }
         if self.search.is_empty() {
+            lines.push(HelpLine { indent: HEADING, parts: vec![("Mouse".to_owned(), theme.title)] });
+            for text in wrap(MOUSE, usize::from(width).saturating_sub(TEXT + 1).max(12)) {
+                lines.push(HelpLine { indent: TEXT, parts: vec![(text.to_owned(), theme.text)] });
+            }
             lines.push(HelpLine { indent: HEADING, parts: vec![("Symbols".to_owned(), theme.title)] });
             let states = [Condition::InSync, Condition::Syncing, Condition::Behind, Condition::Down, Condition::ToStart];
             let symbol = |condition: Condition| {
@@ -109,7 +116,8 @@ fn key_lines(ctx: &RenderContext<'_>, view: ViewId, columns: usize, search: &str
     let is_found = |binding: &&KeyBinding| {
         [binding.name, binding.help, &binding.key_labels(set)].into_iter().any(|text| contains(text, search))
     };
-    let bindings: Vec<&KeyBinding> = ctx.keys.bindings().iter().filter(is_enabled).filter(is_found).collect();
+    let bindings: Vec<&KeyBinding> =
+        ctx.keys.bindings().iter().filter(|binding| !binding.keys.is_empty()).filter(is_enabled).filter(is_found).collect();
     let is_here = |scope: Scope| matches!(scope, Scope::Views(views) if views.contains(&view));
     let mut groups: Vec<(String, Vec<&KeyBinding>)> =
         vec![(format!("Here, in {}", view.name()), Vec::new()), ("Everywhere".to_owned(), Vec::new())];

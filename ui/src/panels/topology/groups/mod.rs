@@ -78,7 +78,7 @@ impl Line {
 }
 
 pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, boxes: &Boxes, colors: Option<&Colors<'_>>) {
-    let inside = ctx.frame(area, "Network", &super::note(ctx, colors));
+    let inside = ctx.frame(area, "Network", &super::note(ctx, area, colors));
     let bundles = bundles(ctx, boxes);
     let is_poster = ctx.poster.is_some();
     let (lines, left_out) = lines(boxes, &bundles, is_poster);
@@ -164,7 +164,7 @@ fn lines(boxes: &Boxes, bundles: &SmallMap<(usize, usize), Bundle>, is_poster: b
         });
 
         match line {
-            Some(line) if allows_slants || line.is_upright() || line.kind == Kind::Selected => {
+            Some(line) if allows_slants || line.is_upright() || line.kind.is_selected() => {
                 taken.push(line.label.0);
                 lines.push(line);
             }

@@ -1,0 +1,32 @@
+//! The methods of earlier releases, for programs that can only carry out a [`UserCommand`]. They aren't offered the other actions.
+
+use super::App;
+use crate::keys::{Gesture, Input};
+use rumormill_scenario::state::model::{RunCommand, UserCommand};
+
+impl App {
+    /// [`respond`](Self::respond) for an input.
+    pub fn handle(&mut self, input: &Input) -> Option<UserCommand> {
+        self.respond_within_limits(&input.clone().into())?.into_user()
+    }
+
+    /// [`respond`](Self::respond) for a [`Gesture::Action`].
+    pub fn trigger(&mut self, name: &str) -> Option<UserCommand> {
+        self.respond_within_limits(&Gesture::Action(name.to_owned()))?.into_user()
+    }
+
+    /// [`respond`](Self::respond) for a [`Gesture::Command`].
+    pub fn run_command(&mut self, text: &str) -> Option<UserCommand> {
+        self.respond_within_limits(&Gesture::Command(text.to_owned()))?.into_user()
+    }
+
+    /// Only ever returns a [`RunCommand::User`].
+    pub(crate) fn respond_within_limits(&mut self, gesture: &Gesture) -> Option<RunCommand> {
+        self.ui.play.is_limited = true;
+        let mut command = self.dispatch(gesture);
+        if command.take_if(|command| !matches!(command, RunCommand::User(_))).is_some() {
+            self.notices.message = Some("this program cannot do that".to_owned());
+        }
+        self.finish(command)
+    }
+}

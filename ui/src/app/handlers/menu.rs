@@ -1,0 +1,33 @@
+//! The keys while the menu is open.
+
+use crate::keys::Action;
+use crate::panels::menu::{self, Entry};
+use crate::widgets::list::row_step;
+
+/// What an action leads to while the menu is open.
+pub(crate) enum Effect {
+    /// It has moved the selection.
+    Nothing,
+    Close,
+    /// The menu closes, and this action is performed: the selected entry, or the one whose key was pressed.
+    Perform(Action),
+    /// It has its usual effect, and the menu stays open.
+    Elsewhere,
+}
+
+pub(crate) fn perform(action: Action, menu: &mut menu::Menu, entries: &[Entry], page_rows: u16) -> Effect {
+    use Action::*;
+    match action {
+        Menu | Back => return Effect::Close,
+        Enter => return menu.selected(entries).map_or(Effect::Close, Effect::Perform),
+        Pause | Step | Faster | Slower | Freeze | Redraw => return Effect::Elsewhere,
+        // The arrows have other names in each view.
+        Left | PreviousPanel | PreviousStep => menu.step_sideways(-1, entries),
+        Right | NextPanel | NextStep => menu.step_sideways(1, entries),
+        _ => match row_step(action, page_rows) {
+            Some(by) => menu.step(by, entries),
+            None => return Effect::Perform(action),
+        },
+    }
+    Effect::Nothing
+}

@@ -1,0 +1,43 @@
+//! The actions that make a node misbehave, or stop and start mining. Each one takes itself back when it is chosen again.
+
+use super::outcome::Outcome;
+use super::popup::PopUp;
+use crate::keys::Action;
+use crate::state::UiState;
+use rumormill_scenario::limits::DEFAULT_MISCONDUCT;
+use rumormill_scenario::state::model::{FaultKind, Misconduct, RunCommand};
+
+const fn misconduct_of(action: Action) -> Option<Misconduct> {
+    match action {
+        Action::Spam => Some(Misconduct::Spam),
+        Action::InvalidBlocks => Some(Misconduct::InvalidBlocks),
+        Action::ForgedPayments => Some(Misconduct::ForgedPayments),
+        _ => None,
+    }
+}
+
+/// Whether one of these actions would take itself back.
+pub(crate) fn is_in_effect(action: Action, ui: &UiState) -> bool {
+    let Some(node) = ui.selected_node() else { return false };
+    match (action, misconduct_of(action)) {
+        (_, Some(how)) => {
+            node.adversary.as_deref() == Some(how.into_str()) && ui.snapshot.active_fault(FaultKind::Other, node.index).is_some()
+        }
+        (Action::Mining, _) => node.mining.is_none(),
+        (Action::AllMining, _) => ui.snapshot.nodes.iter().all(|node| node.mining.is_none() || !node.is_running()),
+        _ => false,
+    }
+}
+
+pub(crate) fn outcome(action: Action, ui: &UiState) -> Outcome {
+    let node = ui.node;
+    let is_in_effect = is_in_effect(action, ui);
+    match misconduct_of(action) {
+        Some(_) if is_in_effect => Outcome::Run(RunCommand::Behave(node)),
+        Some(how) => {
+            let title = format!("{} {}", ui.snapshot.node_name(node), how.action());
+            Outcome::Prompt(PopUp::new(title, RunCommand::Misbehave { node, how, duration: DEFAULT_MISCONDUCT }))
+        }
+        None => Outcome::Run(RunCommand::Mining { node: (action == Action::Mining).then_some(node), is_on: is_in_effect }),
+    }
+}

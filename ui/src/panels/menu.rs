@@ -1,0 +1,232 @@
+//! The menu: what the selected node, link or peer can do. Its entries are those of the table of bindings that work here.
+
+use super::footer::has_use;
+use crate::canvas::layout::{self, Size};
+use crate::canvas::line_writer::wrap;
+use crate::input::{fault_keys, play_keys};
+use crate::keys::menu::{Group, Wording};
+use crate::keys::{Action, Key, KeyMap};
+use crate::state::peer_rows::PeerRow;
+use crate::state::{Hit, RenderContext, UiState};
+use crate::view_id::ViewId;
+use crate::widgets::list::Scroll;
+use ratatui::layout::Rect;
+use strum::VariantArray;
+
+/// Columns of the screen for a column of entries, and for the key in it.
+const COLUMN: u16 = 26;
+const KEY: usize = 3;
+/// Columns that the sentence below the entries needs, and its rows.
+const MIN_WIDTH: u16 = 56;
+const ADVICE_ROWS: u16 = 2;
+/// Rows of the frame, the sentence and the gap above it.
+const OTHER_ROWS: u16 = 3 + ADVICE_ROWS;
+
+pub(crate) struct Entry {
+    pub action: Action,
+    group: Group,
+    key: Option<Key>,
+    wording: Wording,
+}
+
+/// The entries for the open screen and its selection, group by group.
+pub(crate) fn entries(keys: &KeyMap, ui: &UiState) -> Vec<Entry> {
+    let mode = ui.screen_mode();
+    let mut entries = Vec::new();
+    for group in Group::VARIANTS {
+        for binding in keys.bindings() {
+            let Some(entry) = binding.menu.filter(|entry| entry.group == *group) else { continue };
+            let action = binding.action;
+            if !binding.is_enabled(mode, &ui.snapshot) || !has_use(ui, action) || !suits_selection(action, *group, ui) {
+                continue;
+            }
+
+            let key = binding.keys.iter().copied().find(|key| keys.lookup(*key, mode, &ui.snapshot) == Some(action));
+            let wording = entry.opposite.filter(|_| is_in_effect(action, ui)).unwrap_or(entry.wording);
+            entries.push(Entry { action, group: *group, key, wording });
+        }
+    }
+    entries
+}
+
+fn suits_selection(action: Action, group: Group, ui: &UiState) -> bool {
+    if ui.here().link_to.is_some() {
+        return action == Action::Undo || group == Group::Links && !matches!(action, Action::Partition | Action::Mark);
+    }
+    match action {
+        Action::ToggleLink => other_marked(ui).is_some(),
+        Action::Ban | Action::Disconnect => ui.peer.is_some(),
+        Action::Forget => ui.selected_node().is_some_and(|node| !node.absent_peers.is_empty()),
+        _ => true,
+    }
+}
+
+fn other_marked(ui: &UiState) -> Option<u32> {
+    ui.here().marked.iter().copied().find(|node| *node != ui.node)
+}
+
+/// Whether an action would take itself back.
+fn is_in_effect(action: Action, ui: &UiState) -> bool {
+    let link_to = ui.here().link_to;
+    match action {
+        Action::PauseNode => fault_keys::active_pause(ui, ui.node),
+        Action::Traffic => ui.snapshot.sends_sample_payments,
+        Action::Mark => ui.here().marked.contains(&ui.node),
+        Action::NextLink => link_to.is_some(),
+        Action::ToggleLink => link_to.or(other_marked(ui)).is_some_and(|to| ui.snapshot.linked_nodes(ui.node).contains(&to)),
+        _ => play_keys::is_in_effect(action, ui),
+    }
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Row {
+    Title(Group),
+    /// Its position among the entries.
+    Entry(usize),
+    Gap,
+}
+
+/// Fills up to `count` columns with whole groups, so that the longest is as short as possible.
+fn arrange(groups: &[Vec<Row>], count: usize) -> Vec<Vec<Row>> {
+    let mut height = groups.iter().map(Vec::len).max().unwrap_or(0);
+    loop {
+        let mut columns: Vec<Vec<Row>> = Vec::new();
+        for group in groups {
+            match columns.last_mut() {
+                Some(column) if column.len() + 1 + group.len() <= height => {
+                    column.push(Row::Gap);
+                    column.extend(group);
+                }
+                _ => columns.push(group.clone()),
+            }
+        }
+        if columns.len() <= count {
+            return columns;
+        }
+        height += 1;
+    }
+}
+
+fn height_of(columns: &[Vec<Row>]) -> u16 {
+    columns.iter().map(Vec::len).max().unwrap_or(0) as u16
+}
+
+/// Two columns leave the map in sight. A low page gets as many as it has room for.
+fn columns_for(entries: &[Entry], page: Rect) -> Vec<Vec<Row>> {
+    let mut groups: Vec<Vec<Row>> = Vec::new();
+    for (position, entry) in entries.iter().enumerate() {
+        match groups.last_mut() {
+            Some(group) if group[0] == Row::Title(entry.group) => group.push(Row::Entry(position)),
+            _ => groups.push(vec![Row::Title(entry.group), Row::Entry(position)]),
+        }
+    }
+
+    let most = usize::from(page.width.saturating_sub(2) / COLUMN).max(1);
+    let columns = arrange(&groups, most.min(2));
+    if height_of(&columns) + OTHER_ROWS <= page.height { columns } else { arrange(&groups, most) }
+}
+
+/// The menu while it is open.
+#[derive(Default)]
+pub(crate) struct Menu {
+    /// `None`: the first entry.
+    selected: Option<Action>,
+    scroll: Scroll,
+    /// The columns of the last frame.
+    columns: Vec<Vec<Option<Action>>>,
+}
+
+impl Menu {
+    fn position(&self, entries: &[Entry]) -> usize {
+        entries.iter().position(|entry| Some(entry.action) == self.selected).unwrap_or(0)
+    }
+
+    pub(crate) fn selected(&self, entries: &[Entry]) -> Option<Action> {
+        entries.get(self.position(entries)).map(|entry| entry.action)
+    }
+
+    pub(crate) fn step(&mut self, by: isize, entries: &[Entry]) {
+        let position = self.position(entries).saturating_add_signed(by).min(entries.len().saturating_sub(1));
+        self.selected = entries.get(position).map(|entry| entry.action);
+    }
+
+    /// Selects the nearest entry in the column on the left (-1) or on the right (1).
+    pub(crate) fn step_sideways(&mut self, by: isize, entries: &[Entry]) {
+        let selected = self.selected(entries);
+        for (position, column) in self.columns.iter().enumerate() {
+            let Some(row) = column.iter().position(|action| action.is_some() && *action == selected) else { continue };
+            let Some(beside) = position.checked_add_signed(by).and_then(|position| self.columns.get(position)) else { return };
+
+            let actions = beside.iter().enumerate().filter(|(_, action)| action.is_some());
+            self.selected = actions.min_by_key(|(other, _)| other.abs_diff(row)).and_then(|(_, action)| *action);
+            return;
+        }
+    }
+
+    /// Draws it into the lower right corner of the page.
+    pub(crate) fn draw(&mut self, ctx: &mut RenderContext<'_>, page: Rect) {
+        let entries = entries(ctx.keys, ctx.ui);
+        let columns = columns_for(&entries, page);
+        let action_of = |row: &Row| if let Row::Entry(position) = row { Some(entries[*position].action) } else { None };
+        self.columns = columns.iter().map(|column| column.iter().map(action_of).collect()).collect();
+
+        let half = if Size::of(ctx.buf.area) == Size::Full { page.width - layout::share(page.width, 46) } else { 0 };
+        let width = (columns.len() as u16 * COLUMN + 2).max(MIN_WIDTH).max(half).min(page.width);
+        let area = layout::bottom(layout::left(page, page.width - width).1, height_of(&columns) + OTHER_ROWS).1;
+        let inside = ctx.floating_frame(area, &title(ctx.ui), "", true);
+        ctx.hit(area, Hit::Menu);
+
+        let has_advice = inside.height > 2 * ADVICE_ROWS;
+        let (list, advice) = layout::bottom(inside, if has_advice { 1 + ADVICE_ROWS } else { 0 });
+        let selected = self.position(&entries);
+        let row = columns.iter().find_map(|column| column.iter().position(|row| *row == Row::Entry(selected)));
+        let rows = usize::from(height_of(&columns));
+        let visible = self.scroll.visible_with(row.unwrap_or(0), list.height.into(), rows);
+        ctx.mark_cut(&visible, rows);
+        ctx.page_rows = list.height;
+
+        let mut rest = list;
+        for column in &columns {
+            let (own, others) = layout::left(rest, list.width / columns.len() as u16);
+            rest = others;
+            for (at, position) in layout::rows(own, visible.clone()) {
+                draw_row(ctx, at, column.get(position).copied().unwrap_or(Row::Gap), &entries, selected);
+            }
+        }
+
+        let Some(entry) = entries.get(selected) else { return };
+        let style = ctx.theme.text;
+        for (row, line) in wrap(entry.wording.advice, usize::from(advice.width).saturating_sub(2)).into_iter().enumerate() {
+            ctx.line(layout::row(advice, row + 1)).skip(1).put(line, style);
+        }
+    }
+}
+
+fn draw_row(ctx: &mut RenderContext<'_>, at: Rect, row: Row, entries: &[Entry], selected: usize) {
+    let theme = ctx.theme;
+    match row {
+        Row::Gap => {}
+        Row::Title(group) => _ = ctx.line(at).skip(1).put(group.title(), theme.label),
+        Row::Entry(position) => {
+            let Entry { action, key, wording, .. } = &entries[position];
+            let key = key.map(|key| format!("{} ", key.label(ctx.glyphs.set))).unwrap_or_default();
+            ctx.line(at).skip(1).right(KEY.max(key.len()), &key, theme.accent.bold()).put(wording.label, theme.text);
+            ctx.finish_row(at, position == selected, Hit::Entry(*action));
+        }
+    }
+}
+
+fn title(ui: &UiState) -> String {
+    let snapshot = &ui.snapshot;
+    let name = if snapshot.is_single() { "your node".into() } else { snapshot.node_name(ui.node) };
+    if let Some(other) = ui.here().link_to {
+        return format!("What should happen to the link {name}-{}?", snapshot.node_name(other));
+    }
+
+    let shows_peer = ui.view() == ViewId::Peers || snapshot.is_single();
+    let rows = ui.selected_node().filter(|_| shows_peer).map(PeerRow::all).unwrap_or_default();
+    match rows.iter().find(|row| ui.peer.as_deref() == Some(row.key())) {
+        Some(peer) => format!("What should {name} do? Its selected peer is {}", peer.name()),
+        None => format!("What should {name} do?"),
+    }
+}

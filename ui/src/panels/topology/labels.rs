@@ -1,0 +1,99 @@
+//! The words on a graph besides the names: on its links, where a ban has ended one, and beside the nodes that the user has set to work.
+//!
+//! Whatever finds no free place is left out.
+
+use super::links::{DrawnLink, Kind, MAX_LABELS};
+use super::places::Place;
+use super::routes::{self, Route, Router};
+use crate::canvas::line_writer::width;
+use crate::state::RenderContext;
+use ratatui::layout::Rect;
+use ratatui::style::Style;
+use rumormill_scenario::state::model::{FaultKind, Snapshot};
+
+/// Where labels can go.
+struct Board {
+    area: Rect,
+    taken: Vec<Rect>,
+}
+
+pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, links: &[DrawnLink], places: &[Place], router: &Router<'_>) {
+    let theme = ctx.theme;
+    let mut board = Board { area, taken: places.iter().map(|place| place.label).collect() };
+
+    if ctx.poster.is_none() {
+        for (from, to) in bans(ctx.snapshot) {
+            board.put_on(ctx, &router.route(from, to), "banned", theme.bad);
+        }
+        for (position, text, style) in tags(ctx) {
+            board.put_beside(ctx, places[position].label, &text, style);
+        }
+    }
+
+    for link in links {
+        let Some(label) = &link.label else { continue };
+        let is_of_fault = matches!(link.kind.unselected(), Kind::Cut | Kind::Impaired);
+        let style = if is_of_fault { link.kind.style(ctx) } else { theme.text };
+        board.put_on(ctx, &router.route(link.ends.0, link.ends.1), label, style);
+    }
+}
+
+/// The positions of the nodes of which one has banned the other, unless there are too many.
+fn bans(snapshot: &Snapshot) -> Vec<(usize, usize)> {
+    let mut pairs = Vec::new();
+    for (judge, node) in snapshot.nodes.iter().enumerate().filter(|(_, node)| node.is_running()) {
+        for ban in &node.bans {
+            let banned = snapshot.nodes.iter().position(|other| other.id == ban.id);
+            pairs.extend(banned.filter(|banned| !pairs.contains(&(*banned, judge))).map(|banned| (judge, banned)));
+        }
+    }
+    if pairs.len() > MAX_LABELS { Vec::new() } else { pairs }
+}
+
+/// The position of each node that the user has set to work, and what it does.
+fn tags(ctx: &RenderContext<'_>) -> Vec<(usize, String, Style)> {
+    let snapshot = ctx.snapshot;
+    let mut tags = Vec::new();
+    for (position, node) in snapshot.nodes.iter().enumerate() {
+        if let Some(behavior) = &node.adversary
+            && snapshot.active_fault(FaultKind::Other, node.index).is_some()
+        {
+            tags.push((position, behavior.clone(), ctx.theme.bad));
+        }
+    }
+
+    if let Some((node, text)) = ctx.ui.play.deeds.progress.as_ref().and_then(|progress| progress.tag.as_ref()) {
+        tags.extend(snapshot.position(*node).map(|position| (position, text.clone(), ctx.theme.busy)));
+    }
+    tags
+}
+
+impl Board {
+    fn put_on(&mut self, ctx: &mut RenderContext<'_>, route: &Route, text: &str, style: Style) {
+        if let Some(place) = routes::label_place(route, width(text) as u16, self.area, &self.taken) {
+            self.put(ctx, place, text, style);
+        }
+    }
+
+    /// Prefers the side that faces away from the middle, where the links are.
+    fn put_beside(&mut self, ctx: &mut RenderContext<'_>, name: Rect, text: &str, style: Style) {
+        let columns = width(text) as u16;
+        let centered = (name.x + name.width / 2).saturating_sub(columns / 2);
+        let x = centered.min(self.area.right().saturating_sub(columns)).max(self.area.x);
+
+        let right = (name.right() + 1, name.y);
+        let left = (name.x.saturating_sub(columns + 1), name.y);
+        let [outer, inner] = if name.x >= self.area.x + self.area.width / 2 { [right, left] } else { [left, right] };
+        for (x, y) in [outer, (x, name.y + 1), (x, name.y.saturating_sub(1)), inner] {
+            let place = Rect::new(x, y, columns, 1);
+            if place.intersection(self.area) == place && self.taken.iter().all(|other| !other.intersects(place)) {
+                return self.put(ctx, place, text, style);
+            }
+        }
+    }
+
+    fn put(&mut self, ctx: &mut RenderContext<'_>, place: Rect, text: &str, style: Style) {
+        ctx.line(place).put(text, style);
+        self.taken.push(place);
+    }
+}

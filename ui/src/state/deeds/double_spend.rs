@@ -1,0 +1,90 @@
+//! The three acts of a double spend: the attacker prepares, races, and wins or gives up.
+
+use super::progress::{Progress, Tone};
+use rumormill_scenario::preset::DoubleSpend;
+use rumormill_scenario::state::model::{BlockPlace, FaultKind, Node, Payment, PaymentStatus, Snapshot, total_blocks};
+use rumormill_scenario::values::format;
+use std::sync::Arc;
+use std::time::Duration;
+
+pub(super) struct Race {
+    attacker: u32,
+    attempt: DoubleSpend,
+    since: Duration,
+    /// The payment to the victim, as it was last listed.
+    payment: Option<Arc<Payment>>,
+}
+
+impl Race {
+    /// `None` if the node is an adversary already, whose own attack would be taken for this one.
+    pub(super) fn new(attacker: u32, attempt: DoubleSpend, snapshot: &Snapshot) -> Option<Self> {
+        let is_honest = snapshot.node(attacker)?.adversary.is_none();
+        is_honest.then_some(Self { attacker, attempt, since: snapshot.clock.elapsed, payment: None })
+    }
+
+    pub(super) fn has_begun(&mut self, snapshot: &Snapshot) -> bool {
+        self.update_payment(snapshot);
+        self.payment.is_some() || snapshot.node(self.attacker).is_some_and(Node::spends_twice)
+    }
+
+    fn update_payment(&mut self, snapshot: &Snapshot) {
+        let Some(victim) = snapshot.node(self.attempt.victim) else { return };
+        let is_it = |payment: &Payment| match &self.payment {
+            Some(known) => known.id == payment.id,
+            None => {
+                let is_new = payment.sent_by == Some(self.attacker) && payment.at >= self.since && !payment.is_kept;
+                is_new && payment.transfer.amount == self.attempt.amount && payment.transfer.to.to_string() == victim.id
+            }
+        };
+        if let Some(payment) = snapshot.payments.iter().find(|payment| is_it(payment)) {
+            self.payment = Some(Arc::clone(payment));
+        }
+    }
+
+    pub(super) fn progress(&mut self, snapshot: &Snapshot) -> Option<Progress> {
+        self.update_payment(snapshot);
+        let attacker = snapshot.node(self.attacker)?;
+        let victim = snapshot.node(self.attempt.victim)?;
+        if !attacker.spends_twice() {
+            return Some(self.ending(attacker, victim));
+        }
+
+        let name = &attacker.name;
+        let text = match &self.payment {
+            None => format!("{name} is preparing: it mines a secret block in which it pays itself"),
+            Some(payment) => {
+                let secret = self.secret_blocks(snapshot, attacker);
+                let public = victim.height.saturating_sub(attacker.height.saturating_sub(secret));
+                let secret = format::plural(secret, "secret block", "secret blocks");
+                let confirmations = snapshot.confirmations(payment).min(self.attempt.confirmations.into());
+                let waits = format!("{} has {confirmations} of {} confirmations", victim.name, self.attempt.confirmations);
+                format!("{name} is racing, with {secret} against {public}. {waits}")
+            }
+        };
+        Some(Progress::ongoing(Tone::Hostile, text).during(snapshot.active_fault(FaultKind::Other, self.attacker)))
+    }
+
+    fn secret_blocks(&self, snapshot: &Snapshot, attacker: &Node) -> u64 {
+        let secret = snapshot.chain.iter().filter(|block| block.is_secret && block.place != BlockPlace::Stale);
+        total_blocks(secret.filter(|block| block.miner == attacker.name && block.at >= self.since))
+    }
+
+    /// The victim's payment tells who has won.
+    fn ending(&self, attacker: &Node, victim: &Node) -> Progress {
+        let name = &attacker.name;
+        let coins = format::coins(self.attempt.amount);
+        match self.payment.as_ref().map(|payment| payment.status) {
+            None => Progress::outcome(Tone::Good, format!("{name} has given up its double spend before paying")),
+            Some(PaymentStatus::Reversed { .. } | PaymentStatus::Conflict { .. }) => {
+                let text = format!("{name} has won: its branch is the main chain, and {} has lost {coins} coins", victim.name);
+                Progress::outcome(Tone::Hostile, text)
+            }
+            Some(PaymentStatus::Confirmed { .. }) if attacker.tip == victim.tip => {
+                Progress::outcome(Tone::Good, format!("{name} has given up, and {} keeps its {coins} coins", victim.name))
+            }
+            Some(_) => {
+                Progress::ongoing(Tone::Busy, format!("{name}'s race is over, and {} has yet to see the result", victim.name))
+            }
+        }
+    }
+}

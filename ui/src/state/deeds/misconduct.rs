@@ -1,0 +1,74 @@
+//! What the peers of a misbehaving node do about it, and how it gets back in.
+
+use super::deed::of_return;
+use super::progress::{Progress, Tone};
+use rumormill_scenario::state::diagnosis::Assessment;
+use rumormill_scenario::state::model::{FaultKind, Misconduct, Node, Peer, Snapshot};
+use rumormill_scenario::values::format;
+use std::time::Duration;
+
+/// `ended_at` is when it was first seen to behave again.
+pub(super) fn progress(
+    snapshot: &Snapshot,
+    assessment: &Assessment,
+    node: u32,
+    how: Misconduct,
+    ended_at: &mut Option<Duration>,
+) -> Option<Progress> {
+    let node = snapshot.node(node).filter(|node| node.is_running())?;
+    let fault = snapshot.active_fault(FaultKind::Other, node.index);
+    if node.adversary.is_none() && fault.is_none() {
+        let since = *ended_at.get_or_insert(snapshot.clock.elapsed);
+        return Some(of_return(snapshot, assessment, node, "behaves again", since));
+    }
+    // This is somebody else's doing.
+    if ended_at.is_some() {
+        return None;
+    }
+
+    let text = format!("{} {}{}", node.name, how.action(), reaction(snapshot, node));
+    Some(Progress::ongoing(Tone::Hostile, text).during(fault))
+}
+
+/// `. n4 has banned it, and n2 rates it -35: sent too many unsolicited messages`
+fn reaction(snapshot: &Snapshot, culprit: &Node) -> String {
+    let mut banned_by = Vec::new();
+    let mut reason = None;
+    let mut lowest: Option<(&Node, &Peer)> = None;
+    for judge in snapshot.nodes.iter().filter(|judge| judge.is_running()) {
+        if let Some(ban) = judge.bans.iter().find(|ban| ban.id == culprit.id && !ban.is_by_user) {
+            banned_by.push(judge.name.as_str());
+            reason = Some(ban.reason.as_str());
+        } else if let Some(peer) = latest_view(judge, culprit)
+            && lowest.is_none_or(|(_, lowest)| peer.reputation < lowest.reputation)
+        {
+            lowest = Some((judge, peer));
+        }
+    }
+
+    let ban = match banned_by[..] {
+        [] => None,
+        [only] => Some(format!("{only} has banned it")),
+        [first, second] => Some(format!("{first} and {second} have banned it")),
+        _ => Some(format!("{} nodes have banned it", format::exact(banned_by.len() as u64))),
+    };
+    let rating = lowest.map(|(judge, peer)| {
+        let verb = if judge.peer(peer.connection).is_some() { "rates" } else { "last rated" };
+        format!("{} {verb} it {:+.0}", judge.name, peer.reputation)
+    });
+    let verdicts: Vec<String> = ban.into_iter().chain(rating).collect();
+    if verdicts.is_empty() {
+        return ", but has no peers".to_owned();
+    }
+
+    match reason.or_else(|| lowest?.1.worst_penalty()) {
+        Some(reason) => format!(". {}: {reason}", verdicts.join(", and ")),
+        None => format!(". {}", verdicts.join(", and ")),
+    }
+}
+
+/// How a node sees another one, or last saw it. A poor reputation ends the connection long before it leads to a ban.
+pub(crate) fn latest_view<'a>(judge: &'a Node, other: &Node) -> Option<&'a Peer> {
+    let former = judge.absent_peers.iter().filter_map(|absent| absent.last_seen.as_deref());
+    judge.peers.iter().filter(|peer| peer.is_ready).chain(former).find(|peer| peer.id == other.id)
+}
