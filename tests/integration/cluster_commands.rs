@@ -73,3 +73,30 @@ fn node_can_be_added_after_the_last_one_was_removed() {
     output_of(home, "rpc lab_fault 'fault=add=n3 to=n0' --node lab");
     output_of(home, "status lab/n3 --wait");
 }
+
+#[test]
+fn misbehaving_node_is_banned_and_rejoins_when_that_is_undone() {
+    let home = lab::home();
+    let home = home.path();
+    let _cluster = up(home, "lab", "lab.toml");
+    let count = |wanted: usize| move |list: &Value| list.as_array().unwrap().len() == wanted;
+
+    output_of(home, "rpc lab_misbehave how=forged-payments seconds=600 --node lab/n0");
+    assert_eq!(json_of(home, "rpc lab_faults --node lab")[0]["description"], "n0 forges payments");
+    result_when(home, "net_bans --node lab/n1", count(1));
+
+    output_of(home, "rpc lab_undo --node lab");
+    result_when(home, "net_bans --node lab/n1", count(0));
+    result_when(home, "net_peers --node lab/n0", count(1));
+}
+
+#[test]
+#[cfg(unix)]
+fn node_in_another_process_refuses_to_misbehave() {
+    let home = lab::home();
+    let home = home.path();
+    let _cluster = up(home, "lab", "lab.toml --processes");
+
+    assert!(error_of(home, "rpc lab_misbehave how=spam --node lab", 1).contains("--processes"));
+    assert_eq!(json_of(home, "rpc lab_faults --node lab"), Value::Array(Vec::new()));
+}

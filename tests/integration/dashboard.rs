@@ -56,6 +56,23 @@ fn node_shows_its_name_and_blocks() {
 }
 
 #[test]
+fn menu_of_a_single_node_stops_its_mining() {
+    let mut terminal = Terminal::run(&["node", "0", "--ephemeral", "--name", "alice"]);
+    terminal.wait(TIMEOUT, "the node", |screen| screen.contains("alice"));
+
+    let right_click = "\u{1b}[<2;40;8M\u{1b}[<2;40;8m";
+    terminal.expect(right_click, "Stop mining");
+    let screen = terminal.screen.screen();
+    let place =
+        screen.rows(0, 120).zip(1..).find_map(|(text, row)| Some((text.split_once("Stop mining")?.0.chars().count(), row)));
+    let (column, row) = place.unwrap();
+    assert!(!screen.contents().contains("Kill"), "{}", screen.contents());
+
+    terminal.expect(&format!("\u{1b}[<0;{};{row}M", column + 1), "alice isn't mining");
+    terminal.expect(":mining on\r", "alice is mining");
+}
+
+#[test]
 fn session_with_every_view_and_faults() {
     let mut terminal = Terminal::run(&["cluster"]);
     terminal.wait(FIRST_BLOCK, "a first block", shows_a_block);
@@ -288,13 +305,17 @@ fn commands_reach_a_watched_node() {
     let id = nodes.known[1].id.parse::<NodeId>().unwrap().short();
     let mut terminal = Terminal::run(&["watch", directory]);
     terminal.wait(TIMEOUT, "the node and its peer", |screen| screen.starts_with(" alice ") && screen.contains("▎● bob"));
-    terminal.expect(":publish\r", "alice publishes a message");
+    terminal.expect(":publish\r", "Your message has gone out to 1 peer");
     terminal.expect(":pay bob 1.5 0.02\r", &format!("Pay 1.50 to bob, id {}", &nodes.known[1].id[..16]));
-    terminal.expect("\r", "alice pays 1.50 coins to bob");
+    terminal.expect("\r", "Your payment has gone out to 1 peer");
     terminal.expect(&format!(":ban {id} 5m\r"), "alice bans bob");
     nodes.wait("the connection ends", |known| known[1].count("disconnected") > 0);
     terminal.wait(TIMEOUT, "the ban", |screen| screen.contains("bob was banned: requested by"));
     terminal.expect(":kill\r", "not available in this run");
+    terminal.expect(":mining off\r", "alice isn't mining");
+    terminal.expect("f", "Start mining");
+    terminal.press("\u{1b}");
+    terminal.wait(TIMEOUT, "the menu to close", |screen| !screen.contains("Start mining"));
     terminal.press("q");
     terminal.assert_ends_with_terminal_restored();
 }
@@ -391,7 +412,7 @@ fn saved_preset_has_the_payment_and_the_speed() {
     command.env("XDG_CONFIG_HOME", "/nonexistent");
     let mut terminal = Terminal::start(command);
     terminal.wait(TIMEOUT, "a block", shows_a_block);
-    terminal.expect(":pay n0 n1 2.50\r", "n0 pays 2.50 coins to n1");
+    terminal.expect(":pay n0 n1 2.50\r", "Your payment");
     terminal.expect(":save\r", "saved as");
     let saved = std::fs::read_to_string(directory.path().join("hello-manual.toml")).unwrap();
     assert!(saved.contains("speed = 5") && saved.matches("pay = ").count() == 1, "{saved}");

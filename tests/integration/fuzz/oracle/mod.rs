@@ -17,11 +17,13 @@
 //! | `views`, `operator` | What users see |
 //! | `claims` | The comparisons, and their tolerances |
 //! | `run` | Runs a scenario, and calls the others |
+//! | `play` | Plays with the default cluster through its menu, and checks the line that follows each action |
 
 mod claims;
 mod diary;
 mod operator;
 mod overheard;
+mod play;
 mod run;
 mod situations;
 mod tally;
