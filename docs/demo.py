@@ -295,6 +295,19 @@ def record_messages(painter):
         first.wait()
 
 
+def record_menu(painter: Painter) -> None:
+    """The default cluster, with the menu of a node on the entry that makes it spam."""
+    terminal = Terminal([PROGRAM, "cluster", "--no-rpc"])
+    terminal.run(30)
+    terminal.press("jjjf")
+    while not any("floods them" in line for line in terminal.screen.display):
+        terminal.press("j")
+        terminal.run(0.3)
+    painter.draw(terminal.screen).save("docs/guide/menu.png", optimize=True)
+    terminal.press("f")
+    terminal.quit()
+
+
 def record_double_spend(painter):
     terminal = Terminal([PROGRAM, "cluster", "double-spend"])
     for note in ("hands over its goods", "already mined a secret"):
@@ -361,7 +374,7 @@ def main():
         # Neither the user's configuration nor their nodes take part.
         os.environ.update(XDG_CONFIG_HOME=home, XDG_DATA_HOME=home, XDG_STATE_HOME=home, XDG_RUNTIME_DIR=home)
         os.environ.pop("NO_COLOR", None)
-        for record in (record_demo, record_double_spend, record_node, record_peers, record_messages, record_watch, record_sequence):
+        for record in (record_demo, record_double_spend, record_node, record_peers, record_messages, record_menu, record_watch, record_sequence):
             record(Painter())
 
 
