@@ -11,7 +11,7 @@ import websockets
 
 ADDRESS, TOKEN = sys.argv[1:]
 # Methods whose effect others would notice run last.
-LAST = ["lab_partition", "lab_kill", "lab_restart", "lab_undo", "lab_snapshot", "lab_revert", "mining_stop"]
+LAST = ["lab_partition", "lab_kill", "lab_restart", "lab_undo", "lab_snapshot", "lab_revert", "mining_stop", "lab_misbehave"]
 
 
 def parameters(method, known):
@@ -26,6 +26,7 @@ def parameters(method, known):
         "depth": 1,
         "fault": 'pause = "n1", for = "1s"',
         "from": 0 if method == "chain_headers" else "n0",
+        "how": "forged-payments",
         "id": known["transaction"],
         "kind": "test",
         "level": "info",
