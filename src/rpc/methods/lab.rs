@@ -17,7 +17,7 @@ const FAULT: &str = "\
 Injects any fault that a preset's timeline supports. It also changes the network: `add=n3 to=n1` adds a node, `remove=n0` removes one, \
 `link=n0 to=n2` connects two nodes, and `unlink=n0 to=n2` disconnects them.";
 const MISBEHAVE: &str = "\
-Has an honest node break the rules. That is listed and undone like a fault, and when it ends, the bans that the node has earned are lifted.";
+Makes an honest node break the rules. This is listed and undone like a fault. When it ends, the bans that the node has earned are lifted.";
 const REORG: &str = "Replaces a node's last blocks with a longer branch of empty ones. Returns once the branch is stored.";
 
 pub(super) fn add(methods: &mut Registry) {

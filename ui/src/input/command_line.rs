@@ -262,7 +262,7 @@ fn words_of(command: &str) -> Vec<&'static str> {
     }
 }
 
-/// The command that a word which is none probably stands for.
+/// The command that the user probably meant by an unknown word.
 fn meant_command(word: &str, ui: &UiState) -> Option<&'static Command> {
     let (_, name) = OTHER_NAMES.iter().find(|(other, _)| *other == word)?;
     COMMANDS.iter().find(|command| command.name == *name && command.requires.is_met(&ui.snapshot))
@@ -303,7 +303,10 @@ pub(crate) fn run(text: &str, ui: &mut UiState) -> Result<Outcome, String> {
             (effect, ..) => return effect,
         });
     }
-    if let Some(command) = meant_command(first, ui).filter(|_| find_node(first, ui).is_none() && find_peer(first, ui).is_none()) {
+    if let Some(command) = meant_command(first, ui)
+        && find_node(first, ui).is_none()
+        && find_peer(first, ui).is_none()
+    {
         return Err(format!("there is no command '{first}', but '{}' {}", command.name, command.help));
     }
     let open = |view| Ok(Outcome::open_view(view));

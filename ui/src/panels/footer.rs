@@ -30,7 +30,7 @@ const CONVERSATION: Offer = {
     }
 };
 
-/// Below the menu.
+/// The key hints while the menu is open.
 const MENU: Offer = {
     use Action::*;
     Offer { actions: Some(&[Up, Down, Enter, Back]), names: &[(Enter, "do it"), (Back, "close")] }

@@ -159,7 +159,7 @@ pub trait Backend {
     /// Creates a node with the next index. It does not run yet.
     fn add_node(&mut self) {}
 
-    /// Has an honest node misbehave from now on, also after a restart. `None` has it behave again, and give up any double spend.
+    /// Makes an honest node misbehave, even across restarts. `None` makes it honest again, and ends any double spend.
     ///
     /// # Errors
     /// Why the nodes of this backend can't do that.

@@ -218,11 +218,15 @@ fn play_at_random(seed: u64) {
 
 #[test]
 fn random_actions_are_shown_or_refused_and_the_nodes_agree_once_they_are_undone() {
-    (0..4).for_each(play_at_random);
+    for seed in 0..4 {
+        play_at_random(seed);
+    }
 }
 
 #[test]
 #[ignore = "takes minutes: run it manually"]
 fn random_actions_with_many_seeds() {
-    (4..100).for_each(play_at_random);
+    for seed in 4..100 {
+        play_at_random(seed);
+    }
 }
