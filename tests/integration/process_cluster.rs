@@ -192,8 +192,9 @@ fn killed_node_restarts_from_its_store() {
     assert!(heights.len() == 2 && heights[0] == 0 && heights[1] > 0, "it started at {heights:?}");
     assert_eq!(of("stopped").count(), 1, "a killed node must not shut down");
     let verdict = lines.last().unwrap();
-    assert_eq!((verdict["verdict"].as_str(), verdict["agreed"].as_bool()), (Some("met"), Some(true)), "{verdict}");
-    assert!(verdict["height"].as_u64() > Some(heights[1]), "{verdict}");
+    // The miner doesn't stop, so the run can end while a block is on its way. The expectation allows for that, unlike `agreed`.
+    assert_eq!(verdict["verdict"], "met", "{verdict}");
+    assert!(verdict["heights"][2].as_u64() > Some(heights[1]), "{verdict}");
 }
 
 #[test]
