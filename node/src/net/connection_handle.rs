@@ -11,7 +11,7 @@ use crate::wire::limits::{LENGTH_BYTES, MAX_CHUNK};
 use crate::wire::{Capabilities, chunk_header};
 use bytes::Bytes;
 use std::collections::VecDeque;
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex, OnceLock};
 use std::time::Duration;
 use tokio::sync::Notify;
@@ -63,6 +63,10 @@ pub struct ConnectionHandle {
     pub limits: ReceiveLimits,
     /// Bytes that the peer has accepted.
     written: AtomicU64,
+    /// Bytes of incomplete messages that the node hasn't counted yet.
+    arriving: AtomicUsize,
+    /// Whether the node's own download has slowed down the frames that are arriving.
+    is_excused: AtomicBool,
     /// The peer's [`Capabilities`].
     capabilities: AtomicU64,
     uplink: Arc<Uplink>,
@@ -91,6 +95,23 @@ impl ConnectionHandle {
             uplink,
             ..Self::default()
         }
+    }
+
+    pub(super) fn add_arriving(&self, bytes: usize) {
+        self.arriving.fetch_add(bytes, Ordering::Relaxed);
+    }
+
+    pub(super) fn take_arriving(&self) -> usize {
+        self.arriving.swap(0, Ordering::Relaxed)
+    }
+
+    /// Gives the frames that are arriving their full time again, once more of them has arrived.
+    pub(super) fn excuse_delay(&self) {
+        self.is_excused.store(true, Ordering::Relaxed);
+    }
+
+    pub(super) fn take_excuse(&self) -> bool {
+        self.is_excused.swap(false, Ordering::Relaxed)
     }
 
     /// The peer's handshake has arrived.

@@ -252,7 +252,7 @@ pub struct Sync {
     pub parallel_downloads: usize,
     /// Time before a block is requested again from a peer that did not send it.
     pub retry: Duration,
-    /// A node that is more blocks behind than this is in its initial block download: it ignores transactions.
+    /// A node that is more blocks behind than this leaves transactions for later, until it has caught up.
     pub initial_download: u64,
     /// Limit of the bytes of downloaded blocks per second; `None` for no limit.
     pub bandwidth: Option<u64>,

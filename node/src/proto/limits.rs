@@ -330,6 +330,8 @@ pub const HEADERS_TRIPS: u32 = 8;
 /// The same time while the round trip is unknown: a long one, and a chunk over the slowest acceptable connection. A peer that
 /// claims the most work and sends nothing delays the others no longer than this.
 pub const HEADERS_PATIENCE: Duration = Duration::from_secs(4);
+/// A peer that has sent no part of a requested block for this long no longer keeps a node from counting as in sync with the others.
+pub(super) const WITHHELD_PATIENCE: Duration = HEADERS_PATIENCE;
 /// Longest time for an answer. After it the request is given up.
 pub const ANSWER_TIMEOUT: Duration = Duration::from_secs(20);
 /// Longest time for an answer while no other peer answers either, because this node's own connection may be slow. 2,000 headers
@@ -349,8 +351,14 @@ pub const BODY_SOURCES: usize = 4_096;
 /// A block of this node that left the main chain is remembered while it is at most this many blocks below the tip. A reorg may
 /// bring it back.
 pub const MINED_KEPT: u64 = 100;
-/// A node that is more blocks behind than this is in its initial block download: it neither mines nor relays.
-pub const INITIAL_DOWNLOAD: u64 = 1_000;
+/// A node that is more blocks behind than this begins to catch up, and leaves transactions for later. That is two minutes of the lab
+/// chain, and more than an ordinary fork.
+pub const INITIAL_DOWNLOAD: u64 = 32;
+/// Peers that a node downloads from at once even over the slowest line, so that one sends while the other gets its next requests.
+pub(super) const FEWEST_SOURCES: usize = 2;
+/// Further peers are asked for blocks as long as less than this is requested from all of them. Small blocks wait for round trips, not
+/// for the line.
+pub(super) const SMALL_DOWNLOAD: usize = 2 * SMALL_CHUNK;
 /// If no old block was validated for this long, the node mines although there is a heavier branch: its bodies may not exist.
 pub const CATCH_UP_TIMEOUT: Duration = Duration::from_secs(10);
 /// A validated block that is older than this many block times counts as old: the node is catching up.

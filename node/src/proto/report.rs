@@ -110,11 +110,18 @@ impl Report {
         self.on_new_tip(cx, ledger, &[], &[]);
     }
 
-    pub(super) fn report_traffic(&mut self, cx: &mut Context, peers: &Peers, ledger: &Ledger, mempool: &Mempool) {
+    pub(super) fn report_traffic(
+        &mut self,
+        cx: &mut Context,
+        peers: &Peers,
+        ledger: &Ledger,
+        mempool: &Mempool,
+        line_busy_at: Option<Time>,
+    ) {
         let failures = cx.failures.iter().map(|(part, error)| Failure { part: part.clone(), error: error.clone() });
         let of_peer = |(connection, peer): (&ConnectionId, &Peer)| PeerCondition {
             connection: *connection,
-            silence: peer.silence(cx.now),
+            silence: peer.silence(cx.now, line_busy_at),
             clock_offset: peer.clock_offset(),
             obstacle: peer.sync.obstacle(cx, ledger),
         };

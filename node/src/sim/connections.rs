@@ -179,7 +179,12 @@ impl Host {
                 self.trace(cx.now, "deliver", (id.0, u64::from(bytes)));
                 Some(Input::Received { connection: id, bytes: encoded_len(&message) + cx.world.padding(&message), message })
             }
-            Payload::Chunk(_) if connection.phase == Phase::Open => Some(Input::ReceivedChunk { connection: id }),
+            Payload::Chunk(bytes) if connection.phase == Phase::Open => {
+                if let Some(node) = &mut self.node {
+                    node.count_arriving(cx.now, id, bytes as usize);
+                }
+                Some(Input::ReceivedChunk { connection: id })
+            }
             _ => None,
         }
     }

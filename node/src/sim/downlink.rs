@@ -47,7 +47,11 @@ impl Downlink {
         let Some((id, mut transfer, bytes)) = self.current.take() else { return (None, None) };
         transfer.left -= bytes;
         let arrived = if transfer.left == 0 {
-            transfer.payload
+            match transfer.payload {
+                // The line may have split it further.
+                Payload::Chunk(_) => Payload::chunk(bytes),
+                payload => payload,
+            }
         } else {
             let queue = self.waiting.get_or_default(id);
             let place = queue.partition_point(|other| other.priority < transfer.priority);

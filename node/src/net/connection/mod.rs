@@ -160,6 +160,10 @@ struct Task<S: Socket> {
     frame_timer: FrameTimer,
     /// Whether a chunk arrived that the node task does not know of.
     received_chunk: bool,
+    /// Bytes that were read since the node task was last told of a message or a chunk.
+    unreported: usize,
+    /// Bytes that the decoder has taken for messages that aren't complete yet.
+    undelivered: usize,
     /// An input that waits for room in the inbox.
     blocked: Option<(Input, PermitFuture)>,
     malformed_since: Option<Instant>,
@@ -194,6 +198,8 @@ impl<S: Socket> Task<S> {
             decoder,
             frame_timer: FrameTimer::new(now),
             received_chunk: false,
+            unreported: 0,
+            undelivered: 0,
             blocked: None,
             malformed_since: None,
             batch: VecDeque::new(),

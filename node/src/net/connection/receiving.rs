@@ -7,7 +7,7 @@
 //! When the inbox is full, one input waits in `blocked` and the task stops reading, so that the transport slows the peer down.
 
 use super::{Socket, Task};
-use crate::net::limits::{MAX_READ, MIN_READ};
+use crate::net::limits::{MAX_READ, MIN_READ, REPORTED_PART};
 use crate::proto::{DisconnectReason, Input};
 use crate::wire::{Decoded, Message, WireError, encoded_len};
 use bytes::{Buf, BytesMut};
@@ -18,6 +18,7 @@ impl<S: Socket> Task<S> {
     /// Adapts the read size: it grows while reads fill it, and shrinks while they do not.
     pub(super) fn on_read(&mut self, count: usize) {
         self.frame_timer.on_read(count);
+        self.unreported += count;
         if self.closing.is_some() {
             self.incoming.clear();
         }
@@ -35,6 +36,10 @@ impl<S: Socket> Task<S> {
         }
 
         let connection = self.conn.id;
+        if self.conn.handle.take_excuse() {
+            self.frame_timer.restart(now);
+        }
+
         while self.blocked.is_none() && self.malformed_since.is_none() {
             if self.plain.is_empty() && !self.open_record()? {
                 break;
@@ -42,7 +47,10 @@ impl<S: Socket> Task<S> {
 
             match self.decode(now) {
                 Ok(Decoded::Message(message)) => self.deliver_message(message)?,
-                Ok(Decoded::Skipped { code, bytes }) => self.deliver(Input::Unknown { connection, code, bytes }, 0)?,
+                Ok(Decoded::Skipped { code, bytes }) => {
+                    let bytes = self.end_message(bytes);
+                    self.deliver(Input::Unknown { connection, code, bytes }, 0)?;
+                }
                 Ok(Decoded::Part { .. }) => self.received_chunk = true,
                 Ok(Decoded::Incomplete) => {}
                 Err(error) => {
@@ -52,12 +60,9 @@ impl<S: Socket> Task<S> {
             }
         }
 
-        // Over a slow connection, a long frame can take more time than a silent peer is given.
-        if self.blocked.is_none() && std::mem::take(&mut self.received_chunk) {
-            self.deliver(Input::ReceivedChunk { connection }, 0)?;
-        }
-
         let is_partial = self.decoder.partial().is_some() || !self.incoming.is_empty() || !self.plain.is_empty();
+        self.report_part(is_partial)?;
+
         self.frame_timer.set_partial(is_partial, now);
         if !is_partial && self.read_size == MIN_READ {
             // Idle connections keep no memory.
@@ -65,6 +70,19 @@ impl<S: Socket> Task<S> {
             self.plain = BytesMut::new();
         }
         Ok(())
+    }
+
+    /// Tells the node that a long message is arriving. Over a slow connection, even one record of it can take more time than a silent
+    /// peer is given.
+    fn report_part(&mut self, is_partial: bool) -> Result<(), DisconnectReason> {
+        let has_news = self.received_chunk || is_partial && self.unreported >= REPORTED_PART;
+        if !has_news || self.blocked.is_some() {
+            return Ok(());
+        }
+
+        self.received_chunk = false;
+        self.conn.handle.add_arriving(std::mem::take(&mut self.unreported));
+        self.deliver(Input::ReceivedChunk { connection: self.conn.id }, 0)
     }
 
     /// Opens the next record. Returns false if it is incomplete.
@@ -90,7 +108,9 @@ impl<S: Socket> Task<S> {
             }
             None => self.decoder.decode(&mut rest)?,
         };
-        self.plain.advance(self.plain.len() - rest.len());
+        let taken = self.plain.len() - rest.len();
+        self.plain.advance(taken);
+        self.undelivered += taken;
 
         self.frame_timer.on_decoded(&decoded, &self.decoder, now);
         Ok(decoded)
@@ -103,9 +123,17 @@ impl<S: Socket> Task<S> {
             self.conn.handle.set_capabilities(hello.capabilities);
         }
 
-        // The frame may have been compressed.
-        let bytes = encoded_len(&message);
-        self.deliver(Input::Received { connection: self.conn.id, message: Arc::new(message), bytes }, bytes)
+        let size = encoded_len(&message);
+        let bytes = self.end_message(size);
+        self.deliver(Input::Received { connection: self.conn.id, message: Arc::new(message), bytes }, size)
+    }
+
+    /// A message of this size is complete. Returns the bytes that the link has carried for it, which are fewer if it was compressed.
+    fn end_message(&mut self, size: usize) -> usize {
+        let bytes = size.min(self.undelivered);
+        self.undelivered -= bytes;
+        self.unreported = 0;
+        bytes
     }
 
     /// `bytes` is the room that the input takes in the inbox.

@@ -392,7 +392,20 @@ impl Driver {
         {
             tap.on_handled(self.now);
         }
+        if let Input::ReceivedChunk { connection } = input {
+            self.count_arriving(connection);
+        }
         self.handle(input);
+    }
+
+    fn count_arriving(&mut self, connection: ConnectionId) {
+        let Some(OpenConnection { handle, .. }) = self.connections.get(&connection) else { return };
+        self.behavior.count_arriving(self.now, connection, handle.take_arriving());
+
+        // The peers share the node's line, so each may get less of it than a connection needs otherwise.
+        if self.behavior.state().is_catching_up() {
+            handle.excuse_delay();
+        }
     }
 
     fn on_results(&mut self, batch: &mut Vec<Input>) {

@@ -33,6 +33,8 @@ pub(crate) struct PeerRelay {
     pub(crate) announce_only: bool,
     /// Whether this node asked the peer for that.
     pub(crate) declined: bool,
+    /// The peer is catching up. Until it reports this height, it gets no transactions, and only the headers of new blocks.
+    pub(crate) held_until_height: u64,
     /// Number of transactions requested from the peer.
     pub(crate) requested: usize,
     /// Blocks that are being read from the store for the peer.
@@ -136,6 +138,8 @@ pub(crate) struct PeerSync {
     /// Height and work of the peer's chain, as far as known or claimed.
     pub(crate) height: u64,
     pub(crate) work: u128,
+    /// The work that it claimed at first. Unlike `work`, that stays if it proves nothing.
+    pub(crate) work_at_handshake: u128,
     /// The best block that the peer is known to have. Its header may still be unknown.
     pub(crate) best_known: Option<BlockId>,
     /// Recent blocks that the peer has: those that it announced, and those announced to it. Each new block is looked for in the
@@ -147,6 +151,8 @@ pub(crate) struct PeerSync {
     /// have left a chain that this node cannot follow.
     pub(crate) is_due_for_headers: bool,
     pub(crate) headers_request: Option<HeadersRequest>,
+    /// The newest block in the locator of the last request for headers.
+    pub(crate) asked_after: Option<BlockId>,
     pub(crate) flow: HeaderFlow,
     pub(crate) credibility: Credibility,
     pub(crate) side: Side,
@@ -202,6 +208,7 @@ impl PeerSync {
     /// The handshake completed, and the peer reported the height and work of its chain.
     pub(crate) fn on_hello(&mut self, hello: &Hello, config: &config::Sync) {
         (self.height, self.work, self.best_known) = (hello.height, hello.work, Some(hello.tip));
+        self.work_at_handshake = hello.work;
         self.body_window = config.parallel_downloads;
         self.note_block(hello.tip);
         self.claimed_tip = Some(hello.tip);

@@ -124,6 +124,8 @@ pub(crate) struct Peer {
     pub(crate) ended_by: Option<EndedBy>,
     pub(crate) capabilities: Capabilities,
     pub(super) traffic: PeerTraffic,
+    /// The received bytes that `traffic` has counted before their message ended.
+    arriving: usize,
     pub(super) kinds: Kinds,
     pub(crate) times: Times,
     pub(crate) ping: PingState,
@@ -152,6 +154,7 @@ impl Peer {
             ended_by: None,
             capabilities: Capabilities(0),
             traffic: PeerTraffic::default(),
+            arriving: 0,
             kinds: Kinds::default(),
             times: Times { connected: now, received: now, useful: now, ..Times::default() },
             ping: PingState::default(),
@@ -230,15 +233,25 @@ impl Peer {
         }
     }
 
-    /// Counts received bytes.
-    pub(super) fn count_received(&mut self, bytes: usize) {
+    /// Counts a part of a message.
+    pub(crate) fn count_arriving(&mut self, bytes: usize) {
         self.traffic.bytes_in += bytes as u64;
-        self.traffic.messages_in += 1;
+        self.arriving += bytes;
     }
 
-    /// A message arrived.
-    pub(crate) fn note_message(&mut self, cx: &Context, kind: MessageKind, bytes: usize) {
-        self.count_received(bytes);
+    /// Counts a whole message. Returns how many of its bytes weren't counted as parts.
+    pub(super) fn count_received(&mut self, bytes: usize) -> usize {
+        let counted = self.arriving.min(bytes);
+        self.arriving -= counted;
+
+        let rest = bytes - counted;
+        self.traffic.bytes_in += rest as u64;
+        self.traffic.messages_in += 1;
+        rest
+    }
+
+    /// A message arrived. Returns how many of its bytes weren't counted as parts.
+    pub(crate) fn note_message(&mut self, cx: &Context, kind: MessageKind, bytes: usize) -> usize {
         self.times.received = cx.now;
         if kind.is_request() {
             self.note_use(cx.now);
@@ -246,6 +259,7 @@ impl Peer {
         if cx.config.reports_peer_messages {
             self.kinds.add_received(kind, bytes as u64);
         }
+        self.count_received(bytes)
     }
 
     /// The peer is sending a long message.

@@ -84,9 +84,9 @@ impl PingState {
 }
 
 impl Peer {
-    /// How long the peer has sent nothing, if its pong is overdue.
-    pub(crate) fn silence(&self, now: Time) -> Option<Duration> {
-        let silence = self.ping.silence(now, self.times.received);
+    /// How long the peer has sent nothing, if its pong is overdue. The time in which the node's own download filled its line doesn't count.
+    pub(crate) fn silence(&self, now: Time, line_busy_at: Option<Time>) -> Option<Duration> {
+        let silence = self.ping.silence(now, self.times.received.max(line_busy_at.unwrap_or_default()));
         let usual = self.ping.rtt.unwrap_or_default();
         (silence >= SILENCE + usual * SILENT_TRIPS).then_some(silence)
     }
@@ -259,11 +259,11 @@ impl Peers {
         self.penalize_unanswered(cx, connection, ping.at);
     }
 
-    /// Closes connections without a pong, and schedules the next check.
-    pub(crate) fn on_pong_timer(&mut self, cx: &mut Context) {
+    /// Closes connections without a pong, and schedules the next check. `line_busy_at` is when the node's own download last filled its line.
+    pub(crate) fn on_pong_timer(&mut self, cx: &mut Context, line_busy_at: Option<Time>) {
         let pending = |(connection, peer): (&ConnectionId, &Peer)| Some((peer.ping.pending.as_ref()?.deadline, *connection));
         let overdue: Vec<_> = self.ready().filter_map(pending).filter(|(deadline, _)| *deadline <= cx.now).collect();
-        overdue.into_iter().for_each(|(_, connection)| self.on_late_pong(cx, connection));
+        overdue.into_iter().for_each(|(_, connection)| self.on_late_pong(cx, connection, line_busy_at));
         let next = self.ready().filter_map(pending).map(|(deadline, _)| deadline).min();
         self.ping_timers.pongs = next.is_some();
         if let Some(next) = next {
@@ -272,17 +272,17 @@ impl Peers {
         }
     }
 
-    fn on_late_pong(&mut self, cx: &mut Context, connection: ConnectionId) {
+    fn on_late_pong(&mut self, cx: &mut Context, connection: ConnectionId, line_busy_at: Option<Time>) {
         let least = cx.config.timing.pong;
         let Some(peer) = self.connections.get_mut(&connection) else { return };
         let allowed = allowed_pong_time(peer, least);
-        let received = peer.times.received;
+        let received = peer.times.received.max(line_busy_at.unwrap_or_default());
         let Some(ping) = &mut peer.ping.pending else { return };
         let waited = cx.now.since(ping.at);
         if waited < allowed {
             ping.deadline = ping.at + allowed;
         } else if waited < least + LONGEST_PONG && ping.received < received {
-            // The peer sends: on a slow connection its pong waits behind that.
+            // On a slow connection, the pong waits behind what the peer sends, or behind this node's download from others.
             (ping.received, ping.deadline) = (received, cx.now + least);
         } else {
             self.close(cx, connection, CloseReason::Abrupt(DisconnectReason::PingTimeout(waited)));
@@ -295,5 +295,7 @@ impl Peers {
 fn allowed_pong_time(peer: &Peer, least: Duration) -> Duration {
     let unconfirmed = peer.traffic.bytes_out.saturating_sub(peer.ping.bytes_confirmed);
     let allowed = least + Duration::from_secs(unconfirmed / SLOWEST_CONNECTION).min(LONGEST_PONG);
-    allowed.max(peer.sync.answer_time())
+    // Its download from other peers may hold up the ping.
+    let busy = if peer.is_catching_up() { ANSWER_TIMEOUT } else { Duration::ZERO };
+    allowed.max(peer.sync.answer_time()).max(busy)
 }

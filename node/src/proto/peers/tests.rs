@@ -89,7 +89,7 @@ fn connection_without_a_pong_is_closed() {
     fixture.cx.now = pinged + Duration::from_millis(70);
     fixture.peers.on_pong(&mut fixture.cx, alive, nonces[1], None);
     fixture.cx.now = pinged + fixture.cx.config.timing.pong;
-    fixture.peers.on_pong_timer(&mut fixture.cx);
+    fixture.peers.on_pong_timer(&mut fixture.cx, None);
     assert_eq!(fixture.peers.take_closed(), [silent]);
     assert_eq!(fixture.peers.get(&alive).and_then(|peer| peer.ping.rtt), Some(Duration::from_millis(70)));
     assert_eq!(fixture.reputation(&peer_keys(1).node_id()), 0, "the connection may be dead");
@@ -137,7 +137,7 @@ fn each_pong_has_its_own_deadline() {
     while let Some(timer) = fixture.cx.timers.pop_due(Time::MAX) {
         if timer == Timer::Pong {
             fixture.cx.now = due[closed.len()].0;
-            fixture.peers.on_pong_timer(&mut fixture.cx);
+            fixture.peers.on_pong_timer(&mut fixture.cx, None);
             closed.extend(fixture.peers.take_closed());
             assert_eq!(closed.last(), Some(&due[closed.len() - 1].1));
             assert_eq!(fixture.cx.timers.count(Timer::Pong), 2 - closed.len(), "{closed:?}");

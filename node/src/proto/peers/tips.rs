@@ -1,13 +1,14 @@
 //! Where each peer's tip is, as far as the peer has told or shown this node.
 //!
-//! These heights are claims, so they only go into [`Event::PeerTip`], and decide whether to ask again. A peer reports its tip
+//! These heights are claims, so they never decide which chain a node follows or whether it mines. A peer reports its tip
 //! in the handshake and in each [`Message::TipPong`]. Of an older peer, the node only learns the blocks that the peer announces or
 //! confirms. Since a peer doesn't announce what it got from this node, that is a lower bound.
 
 use super::{Peer, Peers};
 use crate::proto::context::Context;
+use crate::proto::limits::STEADY_LAG;
 use crate::proto::{ConnectionId, Event};
-use crate::wire::Message;
+use crate::wire::{Capabilities, Message};
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) struct ReportedTip {
@@ -16,6 +17,26 @@ pub(super) struct ReportedTip {
 }
 
 impl Peer {
+    pub(crate) fn reported_height(&self) -> u64 {
+        self.tip.map_or(0, |tip| tip.height)
+    }
+
+    /// Whether the peer has asked not to be sent transactions while it was far behind, and hasn't made up for that yet.
+    pub(crate) fn is_catching_up(&self) -> bool {
+        self.reported_height() < self.relay.held_until_height
+    }
+
+    /// The peer has asked not to be sent transactions, while this node's tip is at `height`.
+    pub(crate) fn on_announce_only(&mut self, cx: &Context, height: u64) {
+        self.relay.announce_only = true;
+
+        // An older peer wouldn't report that it has caught up.
+        let is_far_behind = self.reported_height().saturating_add(cx.config.sync.initial_download) < height;
+        if is_far_behind && self.capabilities.has(Capabilities::TIP_PONGS) {
+            self.relay.held_until_height = height.saturating_sub(STEADY_LAG);
+        }
+    }
+
     /// Whether the peer has last said or shown that its tip is at this height.
     pub(super) fn is_known_at(&self, height: u64) -> bool {
         self.tip.is_some_and(|tip| tip.height == height)

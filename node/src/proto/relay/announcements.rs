@@ -7,6 +7,7 @@
 //!
 //! | Mode | Peer | Route |
 //! |---|---|---|
+//! | any | It is catching up | none |
 //! | push | any | in full |
 //! | announce | any | its id |
 //! | mixed | Its pong is overdue | its id, late |
@@ -201,18 +202,18 @@ impl Relay {
 
     /// A peer sent only transactions that this node has already.
     pub(super) fn on_copies(&self, cx: &mut Context, peers: &mut Peers, connection: ConnectionId) {
-        if peers.values().filter(|peer| peer.is_ready() && sends_in_full(peer)).count() > FULL_LINKS {
-            self.decline_transactions(cx, peers, connection);
+        let full_links = peers.values().filter(|peer| peer.is_ready() && sends_in_full(peer)).count();
+        if cx.config.relay.mode() == RelayMode::Mixed && full_links > FULL_LINKS {
+            decline_transactions(cx, peers, connection);
         }
     }
+}
 
-    /// Asks a peer to announce transactions instead of sending them.
-    pub(crate) fn decline_transactions(&self, cx: &mut Context, peers: &mut Peers, connection: ConnectionId) {
-        let Some(peer) = peers.get_mut(&connection) else { return };
-        if cx.config.relay.mode() == RelayMode::Mixed && sends_in_full(peer) {
-            peer.relay.declined = true;
-            peers.send(cx, connection, Message::AnnounceOnly);
-        }
+/// Asks a peer to announce transactions instead of sending them. If this node is far behind, the peer holds them back altogether.
+pub(super) fn decline_transactions(cx: &mut Context, peers: &mut Peers, connection: ConnectionId) {
+    if let Some(peer) = peers.get_mut(&connection).filter(|peer| sends_in_full(peer)) {
+        peer.relay.declined = true;
+        peers.send(cx, connection, Message::AnnounceOnly);
     }
 }
 
@@ -254,7 +255,7 @@ fn send_in_parts<T: Clone>(
 
 /// Whether a peer takes transactions.
 fn relays(peer: &Peer) -> bool {
-    peer.is_ready() && peer.capabilities.has(Capabilities::RELAY)
+    peer.is_ready() && peer.capabilities.has(Capabilities::RELAY) && !peer.is_catching_up()
 }
 
 /// Whether a peer sends new transactions without a request.

@@ -5,6 +5,7 @@
 //!
 //! | Block | Peer | Form |
 //! |---|---|---|
+//! | any | It is catching up | the header |
 //! | This node's own, with a proof of space | It confirms such proofs | the proof, which is the header |
 //! | any | not one of the first | the header |
 //! | Large enough for the compact form, and both sides use that | one of the first | the compact block, or the header if it is padded |
@@ -36,12 +37,13 @@ struct Receivers {
 impl Receivers {
     /// Applies the table at the top of this file to peers in the order of their reputation.
     fn choose(cx: &Context, peers: &Peers, block: &Block, mut ranked: Vec<ConnectionId>) -> Self {
-        let mut receivers = Self::default();
+        let is_catching_up = |connection: &mut ConnectionId| peers.get(connection).is_some_and(Peer::is_catching_up);
+        let mut receivers = Self { header: ranked.extract_if(.., is_catching_up).collect(), ..Self::default() };
         if matches!(block.header.seal, Seal::Space { .. }) && block.header.miner == cx.id.account() {
             receivers.proof = extract_capable(&mut ranked, peers, Capabilities::ACCEPTANCE);
         }
 
-        receivers.header = ranked.split_off(ranked.len().min(cx.config.relay.fan_out));
+        receivers.header.extend(ranked.split_off(ranked.len().min(cx.config.relay.fan_out)));
         let mut first = ranked;
 
         let size = block.size() + cx.block_padding;

@@ -45,7 +45,7 @@ pub(crate) struct Relay {
     late: VecDeque<(Time, TxId)>,
     /// The best transactions of the mempool, and until when they answer `GetMempool`.
     best: (Time, Vec<TxId>),
-    /// Whether transactions were announced during the initial block download, when they cannot be checked.
+    /// Whether transactions were offered while the node was catching up.
     pub(crate) missed_transactions: bool,
 }
 

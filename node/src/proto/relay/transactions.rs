@@ -2,7 +2,8 @@
 //! mempool and announces them to other peers.
 
 use super::Relay;
-use crate::chain::{Hash256, Mempool, PoolError, Transaction, TransactionError, TxId};
+use super::announcements::decline_transactions;
+use crate::chain::{Hash256, Header, Mempool, PoolError, Transaction, TransactionError, TxId};
 use crate::proto::context::Context;
 use crate::proto::limits::{SEEN_IDS, TRANSACTION_REQUEST, TRANSACTIONS_BYTES, TRANSACTIONS_CHECKING, TRANSACTIONS_IN_FLIGHT};
 use crate::proto::payments::{Origin, Payments};
@@ -44,14 +45,23 @@ impl Relay {
         send_request(cx, peers, connection, wanted);
     }
 
-    /// Requests the transactions that were announced during the initial block download, from the healthiest peer.
-    pub(crate) fn request_missed(&mut self, cx: &mut Context, peers: &mut Peers) {
+    /// A peer offers transactions while the node is catching up.
+    pub(crate) fn postpone_transactions(&mut self, cx: &mut Context, peers: &mut Peers, connection: ConnectionId) {
+        self.missed_transactions = true;
+        decline_transactions(cx, peers, connection);
+    }
+
+    /// The node has caught up. It requests the transactions that it has missed from the healthiest peer, and shows its `tip` to those that
+    /// hold back new ones.
+    pub(crate) fn resume_transactions(&mut self, cx: &mut Context, peers: &mut Peers, tip: &Header) {
         let able = peers.ready().filter(|(_, peer)| peer.capabilities.has(Capabilities::RANGES));
         let best = able.max_by_key(|(_, peer)| peer.health.score()).map(|(connection, _)| *connection);
-        if let Some(connection) = best {
-            self.missed_transactions = false;
-            peers.send(cx, connection, Message::GetMempool { limit: MAX_IDS as u32 });
-        }
+        let Some(connection) = best else { return };
+        self.missed_transactions = false;
+
+        let declined = peers.ready().filter(|(_, peer)| peer.relay.declined).map(|(connection, _)| *connection).collect();
+        peers.broadcast(cx, declined, Message::Headers { answer: false, headers: vec![*tip] });
+        peers.send(cx, connection, Message::GetMempool { limit: MAX_IDS as u32 });
     }
 
     /// A peer did not send a transaction in time.

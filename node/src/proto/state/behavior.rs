@@ -1,7 +1,7 @@
 //! What a driver runs.
 
 use super::State;
-use crate::proto::{Input, Output, Time};
+use crate::proto::{ConnectionId, Input, Output, Time};
 use std::sync::Arc;
 
 /// What a driver runs: a [`State`], or a wrapper that changes its inputs and outputs to make it misbehave.
@@ -10,6 +10,9 @@ pub trait NodeBehavior: Send {
     fn start(&mut self, now: Time, out: &mut Vec<Output>);
     /// Handles one input and appends the resulting outputs. Never blocks.
     fn handle(&mut self, now: Time, input: Input, out: &mut Vec<Output>);
+    /// Counts bytes of a message that isn't complete yet. An [`Input::ReceivedChunk`] follows. If a wrapper doesn't pass this on, its
+    /// node counts each message only when it ends.
+    fn count_arriving(&mut self, _now: Time, _connection: ConnectionId, _bytes: usize) {}
     /// The time at which the node needs [`Input::Deadline`]; [`Time::MAX`] for never.
     fn next_deadline(&self) -> Time;
     /// The state machine, or the wrapped one.

@@ -22,9 +22,16 @@ impl State {
             }
             Connected::Replayed | Connected::Stale => {}
         }
-        let Self { cx, peers, .. } = self;
-        self.sync.advance(cx);
-        self.sync.schedule(cx, peers);
+        let Self { cx, peers, relay, sync, .. } = self;
+        sync.advance(cx);
+        sync.schedule(cx, peers);
+
+        if relay.missed_transactions
+            && !sync.is_catching_up()
+            && let Some(tip) = sync.ledger.header(&sync.ledger.tip().id)
+        {
+            relay.resume_transactions(cx, peers, tip);
+        }
     }
 
     /// The node starts from a downloaded state.
@@ -92,9 +99,6 @@ impl State {
     /// Passes on the new tip, and the transactions that have `returned` to the mempool.
     fn relay_new_tip(&mut self, connected: &[Arc<Block>], returned: &[TxId]) {
         let Self { cx, peers, relay, sync, mempool, .. } = self;
-        if relay.missed_transactions && !sync.is_behind(cx.now, cx.config.sync.initial_download) {
-            relay.request_missed(cx, peers);
-        }
 
         // Old blocks are not announced.
         let tip = sync.ledger.tip();

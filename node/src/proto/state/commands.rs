@@ -104,7 +104,7 @@ impl State {
         self.payments.stop(&self.mempool);
         self.storage.payments.extend(self.payments.take_changes());
         self.storage.store_unconfirmed(cx, &self.sync.ledger);
-        self.report.report_traffic(cx, peers, &self.sync.ledger, &self.mempool);
+        self.report.report_traffic(cx, peers, &self.sync.ledger, &self.mempool, self.sync.line_busy_at(peers));
         cx.event(Event::Stopped);
     }
 }

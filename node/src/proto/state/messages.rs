@@ -11,9 +11,10 @@ use crate::wire::{ErrorCode, Message, unmapped};
 
 impl State {
     pub(super) fn on_received(&mut self, connection: ConnectionId, message: &Message, bytes: usize) {
-        let Self { cx, peers, .. } = self;
+        let Self { cx, peers, sync, .. } = self;
         let Some(peer) = peers.get_mut(&connection) else { return };
-        peer.note_message(cx, message.kind(), bytes);
+        let last_part = peer.note_message(cx, message.kind(), bytes);
+        sync.measure_line(cx.now, last_part);
         cx.metrics.messages.add_received(message, bytes);
         if peer.is_closing() {
             return;
@@ -126,14 +127,9 @@ impl State {
                 }
                 sync.schedule(cx, peers);
             }
-            // During the initial block download they cannot be checked.
-            Message::Transactions { .. } | Message::Announce { .. }
-                if sync.is_behind(cx.now, cx.config.sync.initial_download) =>
-            {
-                relay.missed_transactions = true;
-                if matches!(message, Message::Transactions { .. }) {
-                    relay.decline_transactions(cx, peers, connection);
-                }
+            // They would take bandwidth from the download, and can't be checked against an old state anyway.
+            Message::Transactions { .. } | Message::Announce { .. } if sync.is_catching_up() => {
+                relay.postpone_transactions(cx, peers, connection);
             }
             Message::Transactions { transactions } => relay.on_transactions(cx, peers, connection, transactions),
             Message::GetMempool { limit } => {
@@ -143,7 +139,7 @@ impl State {
             Message::Announce { ids } => relay.on_announce(cx, peers, mempool, connection, ids),
             Message::AnnounceOnly => {
                 if let Some(peer) = peers.get_mut(&connection) {
-                    peer.relay.announce_only = true;
+                    peer.on_announce_only(cx, sync.ledger.height());
                 }
             }
             Message::GetData { ids } => relay.on_get_data(cx, peers, mempool, connection, ids),

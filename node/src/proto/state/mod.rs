@@ -149,6 +149,11 @@ impl State {
         self.storage.waits_for_retry
     }
 
+    #[cfg_attr(not(feature = "tcp"), allow(dead_code, reason = "for the driver on sockets"))]
+    pub(crate) fn is_catching_up(&self) -> bool {
+        self.sync.is_catching_up()
+    }
+
     /// The address at which others can dial this node, if it is known.
     pub fn own_address(&self) -> Option<SocketAddr> {
         self.discovery.own_address(&self.cx)
@@ -327,7 +332,7 @@ impl State {
             Timer::Handshake(connection) => peers.on_handshake_timer(cx, connection),
             Timer::Ping => peers.on_ping_timer(cx),
             Timer::ExpectedPing(connection) => peers.on_expected_ping_timer(cx, connection),
-            Timer::Pong => peers.on_pong_timer(cx),
+            Timer::Pong => peers.on_pong_timer(cx, self.sync.line_busy_at(peers)),
             Timer::InboundQuery(connection) => peers.on_query_timer(cx, connection),
             Timer::Headers(connection, request) => self.sync.on_headers_timer(cx, peers, connection, request),
             Timer::Body(id, connection) => self.sync.on_body_timer(cx, peers, id, connection),
@@ -390,7 +395,7 @@ impl State {
             report.report_statistics(cx, peers, discovery, &sync.ledger, mempool, storage);
         }
         if counters == Counters::Traffic {
-            report.report_traffic(cx, peers, &sync.ledger, mempool);
+            report.report_traffic(cx, peers, &sync.ledger, mempool, sync.line_busy_at(peers));
             peers.report_messages(cx);
             report.report_address_book(cx, discovery, peers);
         }
@@ -496,6 +501,13 @@ impl NodeBehavior for State {
             state.on_input(input);
             state.maintain();
         });
+    }
+
+    fn count_arriving(&mut self, now: Time, connection: ConnectionId, bytes: usize) {
+        if let Some(peer) = self.peers.get_mut(&connection) {
+            peer.count_arriving(bytes);
+            self.sync.measure_line(now, bytes);
+        }
     }
 
     fn next_deadline(&self) -> Time {

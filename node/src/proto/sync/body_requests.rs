@@ -2,15 +2,16 @@
 //!
 //! Branches are served in the order of their work, and the blocks of each from the lowest. A body is requested from one peer at a time:
 //!
-//! 1. The peer must have a free slot, may have the block, and has not refused it lately.
+//! 1. The peer must have a free slot, may have the block, and has not refused it lately. The node's line must have room for it; see `line`.
 //! 2. A block that is validated soon goes to a peer that withheld its last one only if no other peer may have it.
 //! 3. Of these peers, the one with the most free slots, weighted by its health, gets the request, which spreads the load. Of equal ones,
-//!    the oldest connection does.
+//!    the fastest does if the line has no room for all, and otherwise the oldest connection.
 //!
 //! A body that is late is requested from another peer.
 
 use super::Synchronizer;
 use super::claims::Distrust;
+use super::line::Sources;
 use crate::chain::{BlockId, Branch, Ledger};
 use crate::proto::context::Context;
 use crate::proto::limits::{
@@ -66,8 +67,20 @@ impl FreeSlots {
     }
 }
 
-/// The peers that may have blocks of a branch, each with the height up to which it may have them.
-type Holders = SmallMap<ConnectionId, u64>;
+/// The peers that may have blocks of a branch.
+struct Holders {
+    /// Up to which height each may have them.
+    heights: SmallMap<ConnectionId, u64>,
+    /// `None` if the line can serve all of them at once.
+    sources: Option<Sources>,
+}
+
+impl Holders {
+    fn has_room_for(&self, peers: &Peers, connection: ConnectionId) -> bool {
+        let Some(sources) = &self.sources else { return true };
+        peers.get(&connection).is_some_and(|peer| sources.admits(connection, peer))
+    }
+}
 
 impl Synchronizer {
     /// Requests missing bodies from the peers that may have them.
@@ -93,15 +106,14 @@ impl Synchronizer {
             if free.0.is_empty() {
                 break;
             }
-            let held = held_height(&self.ledger, &branch, self.distrust, now);
-            let holders = peers.ready().map(|(connection, peer)| (*connection, held(peer)));
-            let holders: Holders = holders.filter(|(_, height)| *height > 0).collect();
+            let mut holders = self.holders(peers, &branch, now);
 
             // More than can be requested now, because free peers may not have the first ones. But a branch that no peer sends is not
             // searched to its end.
             let most = self.requests.len() + assignments.len() + free.0.values().sum::<usize>();
             for (id, height) in branch.wanted_bodies(BODY_WINDOW).take(most) {
-                if !free.0.keys().any(|connection| holders.contains_key(connection)) {
+                let can_send = |connection| holders.heights.contains_key(connection) && holders.has_room_for(peers, *connection);
+                if !free.0.keys().any(can_send) {
                     break;
                 }
                 // A compact block is requested before its header is known.
@@ -110,12 +122,27 @@ impl Synchronizer {
                 }
                 if let Some(connection) = self.best_source_of_body(peers, &free, &holders, id, height) {
                     free.take(connection);
+                    if let Some(sources) = &mut holders.sources {
+                        sources.add(connection);
+                    }
                     assigned.insert(id);
                     assignments.push(Assignment { connection, id, height });
                 }
             }
         }
         assignments
+    }
+
+    /// Each branch has its own sources, so that peers that withhold one don't hold up the others.
+    fn holders(&self, peers: &Peers, branch: &Branch<'_>, now: Time) -> Holders {
+        let held = held_height(&self.ledger, branch, self.distrust, now);
+        let heights = peers.ready().map(|(connection, peer)| (*connection, held(peer)));
+        let heights: SmallMap<ConnectionId, u64> = heights.filter(|(_, height)| *height > 0).collect();
+
+        let limit = self.most_sources();
+        let offering = heights.keys().filter_map(|connection| peers.get(connection));
+        let sources = (heights.len() > limit).then(|| Sources::new(limit, self.body_size, offering));
+        Holders { heights, sources }
     }
 
     /// Applies the rules at the top of this file.
@@ -130,18 +157,22 @@ impl Synchronizer {
         let refusals = self.refusals.get(&id);
         let may_have = |connection: &ConnectionId| {
             let has_refused = refusals.is_some_and(|refusals| refusals.contains_key(connection));
-            let has_branch = holders.get(connection).is_some_and(|most| *most >= height);
+            let has_branch = holders.heights.get(connection).is_some_and(|most| *most >= height);
             !has_refused && (has_branch || peers.get(connection).is_some_and(|peer| peer.sync.knows_block(&id)))
         };
 
         let is_urgent = height <= self.ledger.tip().height + URGENT_BODIES;
-        let reliable_only = is_urgent && holders.keys().any(|connection| is_reliable(peers, connection) && may_have(connection));
-        let able =
-            free.0.iter().filter(|(connection, _)| may_have(connection) && (!reliable_only || is_reliable(peers, connection)));
+        let reliable_only =
+            is_urgent && holders.heights.keys().any(|connection| is_reliable(peers, connection) && may_have(connection));
+        let is_able = |connection: &ConnectionId| {
+            may_have(connection) && (!reliable_only || is_reliable(peers, connection)) && holders.has_room_for(peers, *connection)
+        };
+        let able = free.0.iter().filter(|(connection, _)| is_able(connection));
 
         let best = able.max_by_key(|(connection, slots)| {
             let health = usize::from(peers.health(connection).max(1));
-            (**slots * health, Reverse(**connection))
+            let speed = holders.sources.as_ref().and_then(|_| peers.get(connection)).map(Sources::speed);
+            (**slots * health, speed, Reverse(**connection))
         });
         best.map(|(connection, _)| *connection)
     }
@@ -166,6 +197,7 @@ impl Synchronizer {
 
     /// A body is due from a peer. If the peer is silent for the timeout, the body is requested from another one.
     pub(super) fn expect_body(&mut self, cx: &mut Context, peers: &mut Peers, connection: ConnectionId, id: BlockId) {
+        self.begin_waiting(cx.now);
         let (least, most) = cx.config.timing.request;
         let Some(peer) = peers.get_mut(&connection) else { return };
         // Three round trips for each queued block, or twice the usual time of a body. The window of a peer that was late is

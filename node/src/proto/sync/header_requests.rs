@@ -2,7 +2,7 @@
 //!
 //! The node waits for one peer at a time, so that it does not get the same headers from all. It asks those that claim a better chain,
 //! and then those that are due for another reason. A peer that falls silent keeps its request until the timeout, but the node no longer
-//! waits for it, and asks the next one.
+//! waits for it, and asks the next one. While the node's own download fills its line, no peer counts as silent.
 
 use super::Synchronizer;
 use crate::chain::{BlockId, Ledger};
@@ -55,13 +55,13 @@ impl Synchronizer {
         while self.has_offers
             && self.headers_from.is_none()
             && !self.is_paused
-            && let Some(connection) = self.best_source_of_headers(peers)
+            && let Some(connection) = self.best_source_of_headers(peers, cx.now)
         {
             self.request_headers(cx, peers, connection);
         }
     }
 
-    fn best_source_of_headers(&self, peers: &Peers) -> Option<ConnectionId> {
+    fn best_source_of_headers(&self, peers: &Peers, now: Time) -> Option<ConnectionId> {
         // Headers are cheap to make up, so only as many of a chain are stored as are needed to download its blocks.
         let needs_more = |peer: &Peer| {
             self.uses_snapshot || peer.sync.best_known.map_or(0, |best| self.ledger.headers_ahead(&best)) < MAX_HEADERS
@@ -77,15 +77,17 @@ impl Synchronizer {
             (!peer.sync.withholding, outbound, peer.sync.work, proven, peer.health.score(), Reverse(**connection))
         });
         let due = || peers.ready().find(|(_, peer)| !is_pending(peer) && peer.sync.is_due_for_headers);
-        best.or_else(due).map(|(connection, _)| *connection)
+        // In a long download, every new block is on an unknown chain. Its header can wait.
+        let has_enough = !self.uses_snapshot && self.is_behind(now, MAX_HEADERS as u64);
+        best.or_else(|| due().filter(|_| !has_enough)).map(|(connection, _)| *connection)
     }
 
-    /// Requests the headers after those known from a peer.
+    /// Requests the headers that follow the known ones, whichever peer has sent those.
     fn request_headers(&mut self, cx: &mut Context, peers: &mut Peers, connection: ConnectionId) {
         let Some(peer) = peers.get(&connection) else { return };
         let start = match peer.sync.best_known {
-            Some(best) if peer.sync.flow == HeaderFlow::Repeating || !is_on_main_chain(&self.ledger, &best) => best,
-            _ => self.ledger.tip().id,
+            Some(best) if peer.sync.flow == HeaderFlow::Repeating || is_on_other_branch(&self.ledger, &best) => best,
+            _ => end_of_known_headers(&self.ledger),
         };
 
         let locator = self.ledger.locator(&start);
@@ -103,8 +105,10 @@ impl Synchronizer {
         if peer.sync.headers_request.is_some() || self.is_paused {
             return;
         }
+        self.begin_waiting(cx.now);
         let request = cx.next_request();
         peer.sync.is_due_for_headers = false;
+        peer.sync.asked_after = locator.first().copied();
         if !self.distrust.applies_to(peer, cx.now) {
             self.headers_from.get_or_insert(connection);
         }
@@ -139,7 +143,7 @@ impl Synchronizer {
 
     /// A request for headers was not answered in time.
     pub(crate) fn on_headers_timer(&mut self, cx: &mut Context, peers: &mut Peers, connection: ConnectionId, request: u64) {
-        let Some(delay) = judge_delay(cx, peers, connection, request) else { return };
+        let Some(delay) = judge_delay(cx, peers, connection, request, self.line_busy_at(peers)) else { return };
         let Some(peer) = peers.get_mut(&connection) else { return };
         let Some(pending) = &mut peer.sync.headers_request else { return };
 
@@ -180,17 +184,29 @@ fn is_pending(peer: &Peer) -> bool {
     peer.sync.headers_request.is_some()
 }
 
-fn is_on_main_chain(ledger: &Ledger, id: &BlockId) -> bool {
-    ledger.header(id).is_some_and(|header| ledger.at_height(header.height) == Some(*id))
+/// Whether a block is known, and neither on the main chain nor on the best branch.
+fn is_on_other_branch(ledger: &Ledger, id: &BlockId) -> bool {
+    let Some(header) = ledger.header(id) else { return false };
+    let is_on_best_branch = ledger.best_branch().is_some_and(|best| best.shared_height(id).is_some());
+    ledger.at_height(header.height) != Some(*id) && !is_on_best_branch
+}
+
+/// The tip, or the last header but one if more are known. A peer that has no more then sends the last one, which proves its chain.
+fn end_of_known_headers(ledger: &Ledger) -> BlockId {
+    let best = ledger.best_header().id;
+    match ledger.header(&best) {
+        Some(header) if best != ledger.tip().id => header.parent,
+        _ => best,
+    }
 }
 
 /// `None` if the request is not pending any more.
-fn judge_delay(cx: &Context, peers: &Peers, connection: ConnectionId, request: u64) -> Option<Delay> {
+fn judge_delay(cx: &Context, peers: &Peers, connection: ConnectionId, request: u64, line_busy_at: Option<Time>) -> Option<Delay> {
     let peer = peers.get(&connection)?;
     let pending = peer.sync.headers_request.as_ref().filter(|pending| pending.request == request)?;
     let deadline = pending.at + pending.timeout;
     let silent_since = peer.last_answer(pending.at);
-    let patient_until = silent_since + headers_patience(cx, peers, connection);
+    let patient_until = silent_since.max(line_busy_at.unwrap_or_default()) + headers_patience(cx, peers, connection);
 
     let delay = if cx.now < deadline.min(patient_until) {
         Delay::Arriving(deadline.min(patient_until))
@@ -216,7 +232,13 @@ fn double_timeout(request: &mut HeadersRequest) -> Time {
 
 /// If a peer sends no part of the requested headers for this time, another one is asked as well.
 fn headers_patience(cx: &Context, peers: &Peers, connection: ConnectionId) -> Duration {
-    let trips = peers.get(&connection).and_then(|peer| peer.ping.rtt).map(|trip| trip * HEADERS_TRIPS);
+    let Some(peer) = peers.get(&connection) else { return HEADERS_PATIENCE };
+    let trips = peer.ping.rtt.map_or(HEADERS_PATIENCE, |trip| trip * HEADERS_TRIPS);
+
+    // A long answer fills the line, loses packets, and pauses until they are sent again.
+    let has_begun = peer.sync.headers_request.as_ref().is_some_and(|request| peer.has_sent_long(request.at));
+    let least = if has_begun { HEADERS_PATIENCE } else { Duration::ZERO };
+
     // `clamp` panics if the first bound is above the other.
-    trips.unwrap_or(HEADERS_PATIENCE).min(ANSWER_TIMEOUT).max(cx.config.timing.shortest_request_timeout())
+    trips.max(least).min(ANSWER_TIMEOUT).max(cx.config.timing.shortest_request_timeout())
 }

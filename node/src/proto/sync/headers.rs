@@ -9,7 +9,7 @@
 //! | The headers are not consecutive | The peer is penalized |
 //! | One is on a branch without the final block | None is stored; see `rivals` |
 //! | Their chain has too little work | None is stored yet; see `low_work` |
-//! | The parent of the first is unknown | After an announcement, the node asks for the chain. For an answer, the peer is penalized |
+//! | The parent of the first is unknown | After an announcement, the node asks for the chain. For an answer, the peer is penalized, unless the node has dropped what it asked after |
 //! | Otherwise | They are stored, up to the first that the ledger refuses |
 //!
 //! An answer also shows whether the peer has more headers. If it has none, its claim to more work ends.
@@ -135,8 +135,7 @@ impl Synchronizer {
         let Some(accepted) = self.insert_headers(cx, peers, batch) else {
             return match batch.occasion {
                 Occasion::Announcement => self.on_unknown_chain(cx, peers, batch.from, batch.ids.last().copied()),
-                // The locator ended with the genesis block, so a correct answer always connects.
-                Occasion::Answer => peers.penalize(cx, batch.from, Misbehavior::UnconnectedHeaders),
+                Occasion::Answer => self.on_unconnected_answer(cx, peers, batch.from),
             };
         };
 
@@ -153,6 +152,17 @@ impl Synchronizer {
         self.limit_headers(peers);
         self.advance(cx);
         self.schedule(cx, peers);
+    }
+
+    /// A correct answer connects to a block of its locator. But the locator may have named another peer's headers, which the node has
+    /// dropped since, because that peer has left.
+    fn on_unconnected_answer(&mut self, cx: &mut Context, peers: &mut Peers, connection: ConnectionId) {
+        let asked_after = peers.get(&connection).and_then(|peer| peer.sync.asked_after);
+        if asked_after.is_some_and(|id| self.ledger.header(&id).is_none()) {
+            self.on_unknown_chain(cx, peers, connection, None);
+        } else {
+            peers.penalize(cx, connection, Misbehavior::UnconnectedHeaders);
+        }
     }
 
     /// Adds headers to the ledger, up to the first that it refuses. `None` if they do not connect to a known one.

@@ -15,6 +15,8 @@
 //! | `header_requests` | chooses the peer to ask for headers, and waits for its answer |
 //! | `headers` | checks and stores headers, limits those without a validated block |
 //! | `claims` | notes what peers claim and prove, and limits the wait for proof |
+//! | `catch_up` | decides whether the node is catching up, and whether it ever has |
+//! | `line` | measures the node's own line, and limits the peers that send at once |
 //! | `low_work` | follows chains of low work without storing them |
 //! | `body_requests` | chooses the peers to ask for bodies, and waits for their answers |
 //! | `bodies` | adds bodies to the ledger, and handles their verdicts |
@@ -28,11 +30,13 @@
 
 mod bodies;
 mod body_requests;
+mod catch_up;
 mod claims;
 mod compact;
 mod dropped;
 mod header_requests;
 mod headers;
+mod line;
 mod low_work;
 mod obstacles;
 mod progress;
@@ -53,6 +57,7 @@ use crate::wire::Hello;
 use body_requests::BodyRequest;
 use claims::Distrust;
 use dropped::Gap;
+use line::Line;
 use snapshot::StateDownload;
 pub(crate) use snapshot::answer_state_part;
 use std::sync::Arc;
@@ -106,6 +111,10 @@ pub(crate) struct Synchronizer {
     distrust: Distrust,
     /// When an old block was last validated.
     last_progress: Time,
+    /// Whether the node has been in sync with a peer since it started.
+    has_caught_up: bool,
+    /// The node's own line, while it is catching up.
+    line: Option<Line>,
     /// Whether a peer may have a refused chain.
     has_obstacles: bool,
     future_headers: LogThrottle,
@@ -142,6 +151,8 @@ impl Synchronizer {
             checks_claims: true,
             distrust: Distrust::default(),
             last_progress: Time(0),
+            has_caught_up: false,
+            line: None,
             has_obstacles: false,
             future_headers: LogThrottle::default(),
             rival_warnings: LogThrottle::default(),
@@ -153,6 +164,7 @@ impl Synchronizer {
         if cx.stopping {
             return;
         }
+        self.update_catch_up(cx, peers);
         if !self.is_paused {
             self.check_gap(cx, peers);
             self.request_best_headers(cx, peers);

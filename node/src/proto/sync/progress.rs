@@ -1,7 +1,8 @@
 //! The phase of synchronization, and how far the node is behind.
 //!
 //! Only a proven chain counts as better: the node has its headers and checked their work. It counts until one of its blocks turns
-//! out to be invalid. A node that has just found peers waits a limited time for proof of what they claim.
+//! out to be invalid, or its peers withhold them. A node that has just found peers waits a limited time for proof of what they claim,
+//! and for as long as it takes if they all claim more and it has never caught up with one.
 
 use super::Synchronizer;
 use crate::proto::context::Context;
@@ -50,6 +51,9 @@ impl Synchronizer {
         if phase == SyncPhase::Synced && self.checks_claims {
             self.claims_until = cx.now;
         }
+        if phase == SyncPhase::Synced {
+            self.note_synced(peers);
+        }
 
         if self.is_report_due(phase, cx.now) {
             self.report_phase(cx, peers, phase);
@@ -80,7 +84,11 @@ impl Synchronizer {
         let best = self.ledger.best_header();
         if self.ledger.is_outweighed_by(best.work) {
             // A new block that is being downloaded does not change the phase.
-            return was_synced && best.height <= self.ledger.tip().height.saturating_add(STEADY_LAG);
+            let is_following = was_synced && best.height <= self.ledger.tip().height.saturating_add(STEADY_LAG);
+            return is_following || self.is_best_branch_withheld(cx.now, peers);
+        }
+        if self.height_of_all_peers(cx, peers).is_some() {
+            return false;
         }
         was_synced && self.checks_claims || !self.awaits_proof(cx, peers)
     }
@@ -101,7 +109,7 @@ impl Synchronizer {
     fn report_phase(&mut self, cx: &mut Context, peers: &Peers, phase: SyncPhase) {
         self.reported = Some((phase, cx.now));
         self.reported_history = self.missing_history();
-        let target = self.target_height(cx, peers);
+        let target = if phase == SyncPhase::Synced { self.ledger.height() } else { self.target_height(cx, peers) };
         cx.event(Event::Sync {
             phase,
             height: self.ledger.tip().height,
@@ -130,7 +138,8 @@ impl Synchronizer {
         let senders = peers.ready().filter(|(_, peer)| peer.sync.flow == HeaderFlow::Advancing);
         let claimed = senders.map(|(_, peer)| peer.sync.height).max();
         let believed = claimed.map_or(0, |claimed| claimed.min(self.possible_height(cx)));
-        believed.max(self.ledger.best_header().height).max(self.ledger.tip().height)
+        let reported = self.height_of_all_peers(cx, peers).unwrap_or(0);
+        believed.max(reported).max(self.ledger.best_header().height).max(self.ledger.tip().height)
     }
 
     fn downloads(&self, peers: &Peers) -> Event {

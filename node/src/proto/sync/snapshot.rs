@@ -94,6 +94,7 @@ impl Synchronizer {
 
     /// Requests missing parts from the peers with the fewest requests.
     fn request_state(&mut self, cx: &mut Context, peers: &mut Peers) {
+        let most_sources = self.most_sources();
         let Some(download) = &mut self.state_download else { return };
         let is_able = |(connection, peer): &(&ConnectionId, &Peer)| {
             peer.capabilities.has(Capabilities::SNAPSHOTS) && !download.excluded.contains(connection)
@@ -101,7 +102,7 @@ impl Synchronizer {
         // A peer that has not proved its chain is asked only if no other is left.
         let is_proven = |peer: &Peer| !Self::claims_better_chain(peer, &self.ledger);
         let has_proven = peers.ready().filter(is_able).any(|(_, peer)| is_proven(peer));
-        let able = peers.ready().filter(is_able).filter(|(_, peer)| !has_proven || is_proven(peer));
+        let able = peers.ready().filter(is_able).filter(|(_, peer)| !has_proven || is_proven(peer)).take(most_sources);
         let mut free: SmallMap<ConnectionId, usize> = able
             .map(|(connection, _)| (*connection, STATE_PARTS_PER_PEER.saturating_sub(download.requested_from(*connection))))
             .collect();

@@ -6,7 +6,7 @@ use crate::wire::limits::MAX_HEADERS;
 
 impl TestNode {
     /// Connects a peer that claims a chain of a billion blocks.
-    fn connect_with_claim(&mut self, n: u8) {
+    pub(super) fn connect_with_claim(&mut self, n: u8) {
         self.connect(n);
         let hello = Hello { tip: BlockId([9; 32]), ..self.hello(n, 1_000_000_000, u128::MAX) };
         self.receive(n.into(), Message::Handshake { hello });
@@ -59,7 +59,7 @@ impl TestNode {
     }
 
     /// Answers all pings for a while, and nothing else.
-    fn stay_connected(&mut self, time: Duration) {
+    pub(super) fn stay_connected(&mut self, time: Duration) {
         let end = self.now + time;
         while self.now < end {
             self.wait(SECOND.min(end.since(self.now)));

@@ -109,8 +109,8 @@ pub struct Sync {
     #[schemars(extend("x-default" = "5s"))]
     #[schemars(schema_with = "duration", extend("minimum" = 0.1))]
     pub retry: Option<Duration>,
-    /// A node this many blocks behind ignores transactions while it catches up.
-    #[schemars(extend("x-default" = "1000"))]
+    /// A node that is more blocks behind than this leaves transactions for later, until it has caught up.
+    #[schemars(extend("x-default" = "32"))]
     #[schemars(range(min = 1))]
     pub initial_download: Option<u64>,
     /// Download limit while syncing.

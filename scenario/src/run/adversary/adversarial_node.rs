@@ -305,6 +305,10 @@ impl<N: NodeBehavior> NodeBehavior for AdversarialNode<N> {
         self.count_sent(out.get_mut(first..).unwrap_or_default());
     }
 
+    fn count_arriving(&mut self, now: Time, connection: ConnectionId, bytes: usize) {
+        self.node.count_arriving(now, connection, bytes);
+    }
+
     fn next_deadline(&self) -> Time {
         let mining = self.miner.as_ref().map_or(Time::MAX, |miner| miner.next);
         self.node.next_deadline().min(self.deadline).min(mining)

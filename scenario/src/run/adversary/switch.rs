@@ -11,7 +11,7 @@ use super::limits::{REQUESTED_HASH_RATE_PERCENT, REQUESTED_SPAM};
 use super::spam::Spam;
 use crate::state::model::Misconduct;
 use rumormill_node::chain::KeyPair;
-use rumormill_node::proto::{BehaviorWrapper, Event, Input, NodeBehavior, Output, State, Time};
+use rumormill_node::proto::{BehaviorWrapper, ConnectionId, Event, Input, NodeBehavior, Output, State, Time};
 use rumormill_node::small_map::SmallMap;
 use rumormill_node::util::lock;
 use std::sync::{Arc, Mutex};
@@ -109,6 +109,10 @@ impl NodeBehavior for Switchable {
         }
 
         if self.has_misbehaved { self.adversary.handle(now, input, out) } else { self.adversary.node.handle(now, input, out) }
+    }
+
+    fn count_arriving(&mut self, now: Time, connection: ConnectionId, bytes: usize) {
+        self.adversary.count_arriving(now, connection, bytes);
     }
 
     fn next_deadline(&self) -> Time {

@@ -9,7 +9,7 @@ use rumormill_node::link::LinkConditions;
 use rumormill_node::proto::{Protocol, ProtocolContext};
 use rumormill_scenario::preset::{Fault, TimedFault, TimelineEntry};
 use rumormill_scenario::values::LinkChange;
-use rumormill_scenario::{Preset, Selection};
+use rumormill_scenario::{Adversaries, AttackKind, Preset, Selection};
 use std::time::Duration;
 use strum::VariantArray;
 
@@ -64,6 +64,10 @@ pub(in super::super) enum Situation {
     CleanStop,
     /// `n1` has crashed for good before anybody watches.
     EarlyCrash,
+    /// The headers of `n0` take minutes to reach `n1`, which has no other peer.
+    SlowHeaders,
+    /// The last node announces better chains, and never sends their blocks.
+    WithheldBodies,
 }
 
 impl Situation {
@@ -94,6 +98,8 @@ impl Situation {
             Self::Bans => &[BanAsCause],
             Self::CleanStop => &[OldValues, Agreement],
             Self::EarlyCrash => &[OldValues, UnknownValues],
+            Self::SlowHeaders => &[NeverCaughtUp],
+            Self::WithheldBodies => &[KeepsUp],
         };
         [&[Tip, Lifecycle, Peers, Ping, Traffic, Mempool, Header, Condition], special].concat()
     }
@@ -110,6 +116,10 @@ impl Situation {
                 preset.chain.blocks = PRELOADED;
                 preset.chain.nodes = Selection::of_nodes([0]);
                 preset.sync.bandwidth = Some(1_000);
+            }
+            Self::SlowHeaders => {
+                preset.chain.blocks = PRELOADED;
+                preset.chain.nodes = Selection::of_nodes([0]);
             }
             Self::PaymentFlood => {
                 preset.chain.max_transactions = 20;
@@ -214,6 +224,17 @@ pub(super) fn generate(seed: u64) -> Scenario {
             // A watcher attaches after a fifth of the duration at the earliest.
             let crash = entry(9, Fault::Kill(Selection::of_nodes([1])), None);
             Scenario { timeline: vec![crash], duration: 50 * SECOND, ..network(calm, 3, rng) }
+        }
+        Situation::SlowHeaders => {
+            let change = LinkChange { bandwidth: Some(700), ..LinkChange::default() };
+            let fault = Fault::Link { change, from: first(), to: Selection::All, one_way: true };
+            let scenario = Scenario { links: LinkConditions::default(), transactions_per_second: 0, ..network(calm, 2, rng) };
+            Scenario { miners: vec![0], timeline: vec![entry(0, fault, Some(140))], duration: 145 * SECOND, ..scenario }
+        }
+        Situation::WithheldBodies => {
+            let adversary = Adversaries { nodes: Selection::of_nodes([3]), attack: AttackKind::WithheldBodies };
+            let edges = vec![(0, 1), (0, 2), (0, 3), (1, 2), (1, 3), (2, 3)];
+            Scenario { edges, adversaries: vec![adversary], duration: 60 * SECOND, ..network(calm, 4, rng) }
         }
         Situation::PaymentFlood => {
             let links = LinkConditions::default();

@@ -55,8 +55,10 @@ pub(super) struct Wire {
     pub kinds: BTreeMap<&'static str, (u64, u64)>,
     /// When each message arrived.
     pub arrivals: Vec<Time>,
-    /// The bytes of each of those.
-    pub sizes: Vec<u64>,
+    /// When each part of a message arrived, and its bytes.
+    pub parts: Vec<(Time, u64)>,
+    /// The bytes of the parts whose messages haven't ended.
+    unfinished: usize,
     /// The nonce and the time of the ping that has no answer yet.
     pub ping: Option<(u64, Time)>,
     /// When the last answered ping was sent, and how long it took.
@@ -129,6 +131,14 @@ impl NodeBehavior for Wiretap {
         }
     }
 
+    fn count_arriving(&mut self, now: Time, connection: ConnectionId, bytes: usize) {
+        if let Some(wire) = self.tape.lock().unwrap().run.wires.get_mut(&connection) {
+            wire.count_part(now, bytes);
+            wire.unfinished += bytes;
+        }
+        self.node.count_arriving(now, connection, bytes);
+    }
+
     fn next_deadline(&self) -> Time {
         self.node.next_deadline()
     }
@@ -190,7 +200,7 @@ impl Tape {
                 wire.kind(&sent).1 += encoded_len(&sent) as u64;
                 wire.kind(message).1 -= encoded_len(message) as u64;
             }
-            Input::Unknown { connection, bytes, .. } if let Some(wire) = run.wires.get_mut(connection) => wire.count(*bytes),
+            Input::Unknown { connection, bytes, .. } if let Some(wire) = run.wires.get_mut(connection) => wire.count(now, *bytes),
             Input::Received { connection, message, bytes } if let Some(wire) = run.wires.get_mut(connection) => {
                 wire.receive(now, message, *bytes);
                 *run.kinds.entry(kind_name(message)).or_default() += 1;
@@ -252,16 +262,22 @@ impl Wire {
         self.kinds.entry(kind_name(message)).or_default()
     }
 
-    fn count(&mut self, bytes: usize) {
+    fn count_part(&mut self, now: Time, bytes: usize) {
         self.bytes.0 += bytes as u64;
+        self.parts.push((now, bytes as u64));
+    }
+
+    fn count(&mut self, now: Time, bytes: usize) {
+        let earlier = self.unfinished.min(bytes);
+        self.unfinished -= earlier;
+        self.count_part(now, bytes - earlier);
         self.messages.0 += 1;
     }
 
     fn receive(&mut self, now: Time, message: &Message, bytes: usize) {
-        self.count(bytes);
+        self.count(now, bytes);
         self.last_input = now;
         self.arrivals.push(now);
-        self.sizes.push(bytes as u64);
         self.kind(message).0 += bytes as u64;
         match message {
             Message::Pong { nonce, .. } | Message::TipPong { nonce, .. } => {

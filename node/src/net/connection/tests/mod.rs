@@ -4,6 +4,7 @@ use super::super::pending_inbound::PendingInbound;
 use super::super::secure::tests::noise_connection;
 use super::*;
 use crate::chain::{Block, ChainSpec, TxId};
+use crate::net::limits::REPORTED_PART;
 use crate::proto::Priority::{Critical, Low, Normal};
 use crate::proto::limits::OUTBOX_BYTES;
 use crate::proto::{Outbox, Priority};
@@ -79,13 +80,19 @@ impl Endpoint {
         }
     }
 
-    async fn message(&mut self) -> Arc<Message> {
+    async fn after_chunks(&mut self) -> Input {
         loop {
             match self.next().await {
-                Input::Received { message, .. } => return message,
                 Input::ReceivedChunk { .. } => {}
-                other => panic!("not a message: {}", describe(&other)),
+                input => return input,
             }
+        }
+    }
+
+    async fn message(&mut self) -> Arc<Message> {
+        match self.after_chunks().await {
+            Input::Received { message, .. } => message,
+            other => panic!("not a message: {}", describe(&other)),
         }
     }
 
@@ -294,12 +301,12 @@ async fn large_blocks_are_skipped_unless_requested() {
     let is_skipped =
         |input: Input| matches!(input, Input::Unknown { code: 0x23, bytes, .. } if bytes == encode(&block(10_000)).len());
     raw.write(&encode(&block(10_000))).await.unwrap();
-    assert!(is_skipped(end.next().await));
+    assert!(is_skipped(end.after_chunks().await));
     end.request_blocks(1);
     raw.write(&encode(&block(10_000))).await.unwrap();
     assert!(*end.message().await == block(10_000));
     raw.write(&encode(&block(10_000))).await.unwrap();
-    assert!(is_skipped(end.next().await), "one request, one block");
+    assert!(is_skipped(end.after_chunks().await), "one request, one block");
     // Small blocks need no request.
     raw.write(&encode(&block(400))).await.unwrap();
     assert!(*end.message().await == block(400));
@@ -307,6 +314,41 @@ async fn large_blocks_are_skipped_unless_requested() {
     raw.write(&encode(&block(10_001))).await.unwrap();
     let Input::Malformed { error, .. } = end.next().await else { panic!("not rejected") };
     assert_eq!(error, WireError::TooLong { length: block_payload(10_001), max: block_payload(10_000) });
+}
+
+#[tokio::test(start_paused = true)]
+async fn parts_of_a_record_are_reported_and_excused_ones_get_more_time() {
+    for is_excused in [false, true] {
+        let (mut end, mut raw) = end_and_raw(1 << 20, Direction::Inbound).await;
+        end.establish();
+        let mut record = BytesMut::new();
+        raw.channel.seal(&encode(&block(300)), &mut record).unwrap();
+
+        // A part every second is far below the slowest acceptable rate.
+        let mut reported = 0;
+        let mut parts = record.chunks(REPORTED_PART);
+        let last = loop {
+            raw.stream.write_all(parts.next().unwrap()).await.unwrap();
+            match end.next().await {
+                Input::ReceivedChunk { .. } => reported += end.handle.take_arriving(),
+                other => break other,
+            }
+            if is_excused {
+                end.handle.excuse_delay();
+            }
+            // Unlike a sleep, this notices the end of the connection.
+            if let Ok(input) = tokio::time::timeout(Duration::from_secs(1), end.next()).await {
+                break input;
+            }
+        };
+
+        if is_excused {
+            assert!(matches!(last, Input::Received { .. }), "{}", describe(&last));
+            assert!((1..=REPORTED_PART).contains(&(record.len() - reported)), "{reported} of {}", record.len());
+        } else {
+            assert!(matches!(last, Input::Disconnected { reason: DisconnectReason::FrameTimeout, .. }), "{}", describe(&last));
+        }
+    }
 }
 
 #[tokio::test(start_paused = true)]

@@ -67,6 +67,10 @@ pub(super) enum Claim {
     AddressBook,
     LastSuccess,
     InSync,
+    /// A node that has received no block of a chain that its peer has always had is neither in sync nor ready.
+    NeverCaughtUp,
+    /// A node that keeps up with its honest peers hasn't stalled, whatever an adversary offers.
+    KeepsUp,
     Ready,
     Alone,
     Downloading,
@@ -126,7 +130,7 @@ impl Claim {
             Self::ListedBan => &[Viewer::Cluster, Viewer::Node],
             Self::Downloaded => &[Viewer::Node],
             Self::FirstRate => &[Viewer::Watcher],
-            Self::SteadySpeed => &[Viewer::Cluster, Viewer::Node],
+            Self::SteadySpeed | Self::NeverCaughtUp => &[Viewer::Cluster, Viewer::Node],
             // The watched node is the source of the downloads, and isn't always next to an adversary.
             Self::Speed | Self::Stalled | Self::Bans | Self::LowerPeerHeight => &[Viewer::Cluster, Viewer::Node],
             _ => &[Viewer::Cluster, Viewer::Node, Viewer::Watcher],

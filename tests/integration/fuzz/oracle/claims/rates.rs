@@ -47,8 +47,8 @@ fn traffic(exam: &mut Examination<'_>, claim: Claim, index: u32, shown: &Node) {
     for peer in &shown.peers {
         let Some(wire) = truth.tape(index).run.wires.get(&ConnectionId(peer.connection)) else { continue };
         let rate_from = |start: Time| {
-            let first = wire.arrivals.partition_point(|at| *at < start);
-            let bytes: u64 = wire.sizes[first..].iter().sum();
+            let first = wire.parts.partition_point(|(at, _)| *at < start);
+            let bytes: u64 = wire.parts[first..].iter().map(|(_, bytes)| bytes).sum();
             (bytes as f64 / f64::from(SECONDS)).round() as u64
         };
         // What arrived at the very moment of a reading may be on either side of it.

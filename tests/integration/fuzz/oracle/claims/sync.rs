@@ -4,7 +4,7 @@ use super::super::situations::Situation;
 use super::super::truth::Fact;
 use super::super::views::Viewer;
 use super::{CATCHING_UP, Claim, Examination, NEWS, PATIENCE, SAMPLE, Subject};
-use rumormill_node::proto::Time;
+use rumormill_node::proto::{State, Time};
 use rumormill_scenario::state::Happening;
 use rumormill_scenario::state::diagnosis::{describe_sync, unready};
 use rumormill_scenario::state::model::{NodeState, Obstacle, ProblemKind, SyncStatus};
@@ -31,6 +31,8 @@ pub(super) fn check(exam: &mut Examination<'_>, subject: Subject<'_>) {
         SyncStatus::CannotFollow => cannot_follow(exam, subject),
         _ => {}
     }
+    never_caught_up(exam, subject);
+    keeps_up(exam, subject);
     speed(exam, subject);
     downloaded(exam, index);
     refused_chains(exam, subject);
@@ -70,6 +72,34 @@ fn in_sync(exam: &mut Examination<'_>, subject: Subject<'_>) {
     }
 }
 
+fn never_caught_up(exam: &mut Examination<'_>, Subject { index, shown, real }: Subject<'_>) {
+    let truth = exam.truth;
+    if truth.scenario.situation != Situation::SlowHeaders || real.ledger().tip().height > 0 || truth.peers(index).is_empty() {
+        return;
+    }
+
+    let snapshot = &exam.view.snapshot;
+    let text = describe_sync(snapshot, shown);
+    let is_admitted =
+        shown.sync_status() != SyncStatus::InSync && shown.synced_percent() != Some(100) && unready(snapshot).is_some();
+    exam.expect(Claim::NeverCaughtUp, is_admitted, || format!("n{index} has no block yet, and says \"{text}\""));
+}
+
+fn keeps_up(exam: &mut Examination<'_>, subject: Subject<'_>) {
+    let truth = exam.truth;
+    let Subject { index, shown, real } = subject;
+    let honest = steady_peers(exam, index, CATCHING_UP).len();
+    let is_outdone =
+        |(other, node): (u32, &State)| !truth.scenario.is_adversary(other) && node.ledger().tip().work > real.ledger().tip().work;
+    let is_level = honest > 0 && honest * 2 >= truth.peers(index).len() && !truth.running().any(is_outdone);
+    if is_level && truth.holds(Fact::KnowsBetterChain(index)) {
+        let has_stalled = shown.sync_status() == SyncStatus::Stalled;
+        exam.expect(Claim::KeepsUp, !has_stalled, || {
+            format!("n{index} keeps up with {honest} peers, but shows {:?}", shown.sync)
+        });
+    }
+}
+
 /// When anything last arrived that brings a download forward.
 fn last_progress(exam: &Examination<'_>, index: u32) -> Time {
     let tape = exam.truth.tape(index);
@@ -91,7 +121,9 @@ fn stalled(exam: &mut Examination<'_>, Subject { index, shown, real }: Subject<'
     };
     // A cluster also knows of the blocks whose headers haven't arrived.
     let is_outrun = truth.running().any(|(_, other)| other.ledger().tip().height > real.ledger().tip().height);
-    let is_behind = truth.held_within(Fact::KnowsBetterChain(index), SAMPLE) || exam.view.viewer == Viewer::Cluster && is_outrun;
+    // So does a node that has never received a block, from what its peers report.
+    let needs_no_proof = exam.view.viewer == Viewer::Cluster || truth.tape(index).blocks.is_empty();
+    let is_behind = truth.held_within(Fact::KnowsBetterChain(index), SAMPLE) || needs_no_proof && is_outrun;
     exam.expect(Claim::Stalled, is_true && is_behind, || format!("n{index} hasn't stalled: {:?}", shown.sync));
 }
 

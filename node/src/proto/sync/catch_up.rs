@@ -1,0 +1,119 @@
+//! Whether the node is catching up, and whether it ever has.
+//!
+//! A node *catches up* from the moment that it is more than `initial_download` blocks behind, until it has nearly reached the tip. It
+//! then gives its whole line to the download: it leaves payments for later, asks no more peers than the line can serve, and doesn't blame
+//! them for the delays that it causes itself.
+//!
+//! | The node | Knows that it is behind from |
+//! |---|---|
+//! | has never caught up with a peer | what its peers report, because the proof alone can fill a slow line for a minute |
+//! | has caught up before | proven headers, as long as their blocks arrive |
+//!
+//! What peers report never keeps a node from mining.
+
+use super::Synchronizer;
+use super::body_requests::BodyRequest;
+use super::line::Line;
+use crate::proto::context::Context;
+use crate::proto::limits::{STEADY_LAG, WITHHELD_PATIENCE};
+use crate::proto::peer_data::Side;
+use crate::proto::peers::{Peer, Peers};
+use crate::proto::{ConnectionId, Direction, Time};
+
+impl Synchronizer {
+    pub(crate) fn is_catching_up(&self) -> bool {
+        self.line.is_some()
+    }
+
+    /// When a part of the download last arrived, if the node is catching up. Whatever else it waits for may be stuck behind that.
+    pub(crate) fn line_busy_at(&self, peers: &Peers) -> Option<Time> {
+        if !self.is_catching_up() {
+            return None;
+        }
+        peers.ready().map(|(_, peer)| peer.last_answer(Time(0))).max()
+    }
+
+    /// Begins or ends a catch-up.
+    pub(super) fn update_catch_up(&mut self, cx: &Context, peers: &Peers) {
+        let lag = cx.config.sync.initial_download;
+        let lag = if self.is_catching_up() { lag.min(STEADY_LAG) } else { lag };
+        let beyond = self.ledger.height().saturating_add(lag);
+
+        let is_proven = self.ledger.best_header().height > beyond && self.receives_blocks(cx.now, peers);
+        if is_proven || self.most_peers_report_more(cx, peers, beyond) {
+            self.line.get_or_insert_with(|| Line::new(cx.now));
+        } else {
+            self.line = None;
+        }
+    }
+
+    /// Whether an old block was validated lately, or a large one is on its way.
+    fn receives_blocks(&self, now: Time, peers: &Peers) -> bool {
+        let sends_block = |peer: &Peer| !peer.sync.bodies.is_empty() && peer.is_sending(now);
+        now < self.catching_up_until() || peers.values().any(sends_block)
+    }
+
+    fn most_peers_report_more(&self, cx: &Context, peers: &Peers, height: u64) -> bool {
+        if !self.believes_reports(cx, peers) {
+            return false;
+        }
+        let ahead = peers.ready().filter(|(_, peer)| self.is_ahead(peer) && peer.reported_height() > height).count();
+        ahead * 2 > peers.ready().count()
+    }
+
+    /// The height that all peers report at least, if the node has never caught up with one and all have more work.
+    pub(super) fn height_of_all_peers(&self, cx: &Context, peers: &Peers) -> Option<u64> {
+        if !self.believes_reports(cx, peers) || !peers.ready().all(|(_, peer)| self.is_ahead(peer)) {
+            return None;
+        }
+        peers.ready().map(|(_, peer)| peer.reported_height()).min()
+    }
+
+    /// The first node of a network has nobody to catch up with, and anyone can connect to it.
+    fn believes_reports(&self, cx: &Context, peers: &Peers) -> bool {
+        let has_dialed = || peers.ready().any(|(_, peer)| peer.direction == Direction::Outbound);
+        !self.has_caught_up && (!cx.config.bootstrap.is_empty() || has_dialed())
+    }
+
+    /// Whether a peer had more work at its handshake than the node has now, on a chain that the node doesn't refuse.
+    fn is_ahead(&self, peer: &Peer) -> bool {
+        let is_refused = peer.sync.refused.is_some() || peer.sync.side != Side::Same;
+        self.ledger.is_outweighed_by(peer.sync.work_at_handshake) && !is_refused
+    }
+
+    /// The node is in sync. Having as little as another new node doesn't count as catching up.
+    pub(super) fn note_synced(&mut self, peers: &Peers) {
+        if !self.has_caught_up && self.ledger.height() > 0 {
+            self.has_caught_up = peers.ready().any(|(_, peer)| !self.is_ahead(peer));
+        }
+    }
+
+    /// Whether the peers that offer the best branch send none of its blocks, while the node keeps up with at least as many others.
+    pub(super) fn is_best_branch_withheld(&self, now: Time, peers: &Peers) -> bool {
+        // Peers that have dropped old blocks say so, and that is reported.
+        if now < self.catching_up_until() || self.gap.is_some() {
+            return false;
+        }
+
+        let nearby = self.ledger.height().saturating_add(STEADY_LAG);
+        let (mut withholding, mut level) = (0, 0);
+        for (connection, peer) in peers.ready() {
+            let offers_more = self.ledger.is_outweighed_by(peer.sync.work) && peer.sync.height > nearby;
+            if !offers_more {
+                level += usize::from(!self.is_ahead(peer));
+            } else if self.withholds(now, *connection, peer) {
+                withholding += 1;
+            } else {
+                return false;
+            }
+        }
+        (1..=level).contains(&withholding)
+    }
+
+    /// The only peer that offers a block keeps its request for a long time, so its silence counts too.
+    fn withholds(&self, now: Time, connection: ConnectionId, peer: &Peer) -> bool {
+        let is_ignored =
+            |request: &BodyRequest| request.from == connection && now.since(peer.last_answer(request.at)) >= WITHHELD_PATIENCE;
+        !peer.is_sending(now) && (peer.sync.withholding || self.requests.values().any(is_ignored))
+    }
+}

@@ -1,0 +1,106 @@
+//! The node's own line, which all its peers share: how fast it is, and how many of them it can serve at once.
+//!
+//! Each peer is asked for what it sends within a few seconds. That isn't enough of a limit on a slow line. A dozen peers would each get a
+//! trickle, their packets would crowd each other out, and all would look stalled. So a node that catches up downloads from only as many
+//! peers, its *sources*, as get the slowest acceptable rate each. If the peers are slow and not the line, every new source raises the
+//! total, and makes room for another one.
+
+use super::Synchronizer;
+use crate::proto::limits::{EXPECTED_BODY, FEWEST_SOURCES, SLOWEST_CONNECTION, SMALL_DOWNLOAD};
+use crate::proto::peer_data::Throughput;
+use crate::proto::peers::Peer;
+use crate::proto::{ConnectionId, Time};
+use crate::small_set::SmallSet;
+use std::time::Duration;
+
+const SECOND: Duration = Duration::from_secs(1);
+
+/// What has arrived from all peers while the node waited for answers.
+pub(super) struct Line {
+    throughput: Throughput,
+    /// When the node last made a request while no other was pending.
+    waiting_since: Time,
+}
+
+impl Line {
+    pub(super) fn new(now: Time) -> Self {
+        Self { throughput: Throughput::default(), waiting_since: now }
+    }
+}
+
+impl Synchronizer {
+    fn awaits_answers(&self) -> bool {
+        self.headers_from.is_some() || !self.requests.is_empty() || self.state_download.is_some()
+    }
+
+    /// A request is about to be made. The time in which the node waited for nothing says nothing about its line.
+    pub(super) fn begin_waiting(&mut self, now: Time) {
+        if !self.awaits_answers()
+            && let Some(line) = &mut self.line
+        {
+            line.waiting_since = now;
+        }
+    }
+
+    /// Bytes have arrived from any peer.
+    pub(crate) fn measure_line(&mut self, now: Time, bytes: usize) {
+        if self.line.is_some()
+            && self.awaits_answers()
+            && let Some(line) = &mut self.line
+        {
+            line.throughput.add(bytes, line.waiting_since, now);
+        }
+    }
+
+    /// How many peers may send at once.
+    pub(super) fn most_sources(&self) -> usize {
+        match self.line.as_ref().and_then(|line| line.throughput.bytes_in(SECOND)) {
+            Some(rate) => rate.div_ceil(SLOWEST_CONNECTION as usize).max(FEWEST_SOURCES),
+            None => usize::MAX,
+        }
+    }
+}
+
+/// The peers that send the blocks of one branch, while more of them offer it than the line can serve.
+///
+/// A source gets new requests only once it has answered all earlier ones. Then a better peer can take its place, and small blocks share
+/// their packets.
+pub(super) struct Sources {
+    limit: usize,
+    body_size: usize,
+    /// The peers that are sending or about to, and the bytes that they are asked for.
+    count: usize,
+    bytes: usize,
+    /// The peers that get requests in this round.
+    chosen: SmallSet<ConnectionId>,
+}
+
+impl Sources {
+    pub(super) fn new<'a>(limit: usize, body_size: Option<usize>, offering: impl Iterator<Item = &'a Peer>) -> Self {
+        let mut sources =
+            Self { limit, body_size: body_size.unwrap_or(EXPECTED_BODY), count: 0, bytes: 0, chosen: SmallSet::new() };
+
+        // A peer that sends nothing takes no room on the line.
+        for peer in offering.filter(|peer| !peer.sync.withholding) {
+            sources.count += usize::from(!peer.sync.bodies.is_empty() || peer.sync.headers_request.is_some());
+            sources.bytes = sources.bytes.saturating_add(peer.sync.expected_bytes(body_size));
+        }
+        sources
+    }
+
+    pub(super) fn admits(&self, connection: ConnectionId, peer: &Peer) -> bool {
+        let has_room = self.count < self.limit || self.bytes < SMALL_DOWNLOAD;
+        self.chosen.contains(&connection) || has_room && peer.sync.bodies.is_empty()
+    }
+
+    /// A body is requested from a peer.
+    pub(super) fn add(&mut self, connection: ConnectionId) {
+        self.count += usize::from(self.chosen.insert(connection));
+        self.bytes = self.bytes.saturating_add(self.body_size);
+    }
+
+    /// Bytes per second that a peer is expected to send. An untried one is preferred only to those that are too slow.
+    pub(super) fn speed(peer: &Peer) -> usize {
+        peer.sync.throughput.bytes_in(SECOND).unwrap_or(SLOWEST_CONNECTION as usize)
+    }
+}
