@@ -1,15 +1,17 @@
 //! Joining a chain: `cargo bench --bench sync`
 //!
-//! Each figure is followed by its reference from the same run.
+//! Each figure is followed by its reference from the same run. With `-- lines`, it only prints the table of shared lines, which is in
+//! virtual time, and so the same on every machine.
 
 #![allow(clippy::disallowed_methods, reason = "benchmarks use the real clock")]
 
 use rumormill_node::Node;
 use rumormill_node::chain::{AccountId, Block, ChainId, ChainSpec, KeyPair, Ledger, Need, Snapshot, Transfer, ValidationJob};
 use rumormill_node::link::LinkConditions;
-use rumormill_node::proto::{Config, Discovery, Event, Sync, SyncMode, Time};
+use rumormill_node::proto::{Command, Config, Discovery, Event, Sync, SyncMode, Time};
 use rumormill_node::sim::Simulation;
 use rumormill_node::store::{Batch, DataDirectory, MemoryStore, Store};
+use rumormill_node::wire::{Message, encoded_len};
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
@@ -166,6 +168,68 @@ fn join_over_slow_links(chain: &Chain, peers: usize) -> Duration {
     end.since(start)
 }
 
+/// The virtual time until a new node has a chain from peers that share its line. Meanwhile, they get payments and mine them.
+fn join_over_shared_line(chain: &Chain, peers: usize, bytes_per_second: u64, payments_per_second: u64) -> Duration {
+    const STEP: Duration = Duration::from_millis(10);
+    const STEPS_PER_SECOND: u64 = 100;
+    let height = chain.batch.blocks.len() as u64;
+    let mut simulation = Simulation::new(Arc::clone(&chain.spec), 1);
+    simulation.set_links(LinkConditions { latency: Duration::from_millis(10), ..LinkConditions::default() });
+    simulation.run_for(Duration::from_secs(height + 1));
+
+    let key = |number: usize| KeyPair::from_seed([number as u8 + 1; 32]);
+    let config = |dialed: usize| Config {
+        discovery: Discovery::FIXED,
+        bootstrap: (0..dialed).map(Simulation::address).collect(),
+        max_outbound: peers,
+        ..Config::default()
+    };
+    for number in 0..peers {
+        simulation.add(config(number), key(number), store(chain)).unwrap();
+    }
+    let node = simulation.add_stopped(config(peers), key(peers), Box::new(MemoryStore::new()));
+    simulation.set_download_bandwidth(node, Some(bytes_per_second));
+    simulation.restart(node).unwrap();
+
+    let faucet = ChainSpec::lab_faucet();
+    let first_nonce: u64 = chain.batch.blocks.iter().map(|block| block.transactions.len() as u64).sum();
+    let (mut steps, mut payments) = (0, 0);
+    while simulation.node(node).unwrap().ledger().tip().height < height {
+        steps += 1;
+        if payments < steps * payments_per_second / STEPS_PER_SECOND {
+            let (from, to) = (faucet.account_id(), AccountId([2; 32]));
+            let transfer = Transfer { chain: ChainId(1), from, to, amount: 1, fee: 1, nonce: first_nonce + payments };
+            simulation.command(0, Command::Submit(Box::new(transfer.sign(&faucet))));
+            payments += 1;
+        }
+        if steps % (4 * STEPS_PER_SECOND) == 0 {
+            simulation.command(0, Command::MineBlock);
+        }
+        simulation.run_for(STEP);
+    }
+    STEP * steps as u32
+}
+
+/// Compares each time with the one that the headers and the blocks need on that line.
+fn print_shared_lines(scaled: impl Fn(usize) -> usize) {
+    println!("| Line | Chain | Its time | 1 peer | With payments | 11 peers | With payments |");
+    println!("|---|---|---|---|---|---|---|");
+    let lines = [("256 kbit/s", 32_000, 5_000, 0), ("2 Mbit/s", 250_000, 1_000, 25), ("100 Mbit/s", 12_500_000, 500, 200)];
+    for (name, bytes_per_second, count, transfers) in lines {
+        let count = scaled(count);
+        let chain = chain(count, transfers);
+        let headers = chain.batch.blocks.iter().map(|block| block.header).collect();
+        let bytes = chain.bytes + encoded_len(&Message::Headers { answer: true, headers });
+        let ideal = Duration::from_secs_f64(bytes as f64 / bytes_per_second as f64);
+
+        let ratios = [(1, 0), (1, 13), (11, 0), (11, 13)].map(|(peers, payments)| {
+            let time = join_over_shared_line(&chain, peers, bytes_per_second, payments);
+            format!("{:.2}", time.as_secs_f64() / ideal.as_secs_f64())
+        });
+        println!("| {name} | {count} blocks, {:.1} MB | {} | {} |", bytes as f64 / 1e6, seconds(ideal), ratios.join(" | "));
+    }
+}
+
 fn seconds(time: Duration) -> String {
     format!("{:.2} s", time.as_secs_f64())
 }
@@ -179,7 +243,13 @@ fn main() {
     if arguments.next().as_deref() == Some(JOIN) {
         return runtime.block_on(join_alone(arguments));
     }
-    println!("| Download from four peers over Noise | Time | In-memory validation alone | Ratio |");
+
+    print_shared_lines(scaled);
+    if std::env::args().any(|argument| argument == "lines") {
+        return;
+    }
+
+    println!("\n| Download from four peers over Noise | Time | In-memory validation alone | Ratio |");
     println!("|---|---|---|---|");
     for (name, count, transfers) in [("2 KB blocks", 4_000, 12), ("1 MB blocks", 40, 6_400)] {
         let count = scaled(count);
