@@ -3,7 +3,7 @@
 use rumormill_node::proto::{EventSink, NodeEvent, Time};
 use rumormill_node::util::lock;
 use rumormill_scenario::measure::{LoadMeter, SpeedMeter};
-use rumormill_scenario::state::model::{Abilities, LogLevel, Snapshot};
+use rumormill_scenario::state::model::{Abilities, LogLevel, RunSnapshot, Snapshot};
 use rumormill_scenario::state::{EventFold, EventQueue, Incident, Record, RunEvent, RunInfo};
 use rumormill_scenario::{clock_lead, system_time};
 use serde_json::value::RawValue;
@@ -82,6 +82,9 @@ pub struct EventLine {
 pub type SetLevel = Box<dyn Fn(&str) -> Result<(), String> + Send + Sync>;
 
 /// The latest snapshot, for the thread that draws it.
+pub(crate) type RunSlot = Arc<Mutex<RunSnapshot>>;
+
+/// The same without the facts that only a [`RunSnapshot`] has.
 pub type SnapshotSlot = Arc<Mutex<Arc<Snapshot>>>;
 
 struct Folded {
@@ -98,7 +101,9 @@ pub struct LiveRun {
     state: Mutex<Folded>,
     subscribers: broadcast::Sender<EventLine>,
     /// Set if there is a dashboard.
-    drawn: OnceLock<SnapshotSlot>,
+    drawn: OnceLock<RunSlot>,
+    /// Set if another program draws it.
+    drawn_elsewhere: OnceLock<SnapshotSlot>,
     /// The nodes that a cluster doesn't start with. Events can't tell them from those that it is about to start.
     late_nodes: OnceLock<BTreeSet<u32>>,
     thread: Mutex<Option<JoinHandle<()>>>,
@@ -117,6 +122,7 @@ impl LiveRun {
             state: Mutex::new(state),
             subscribers: broadcast::Sender::new(SUBSCRIBER_EVENTS),
             drawn: OnceLock::new(),
+            drawn_elsewhere: OnceLock::new(),
             late_nodes: OnceLock::new(),
             thread: Mutex::default(),
         });
@@ -159,12 +165,18 @@ impl LiveRun {
 
     /// Begins to make snapshots for a dashboard, with the title of `run`. The first one already shows the start.
     pub fn draw(&self, run: &RunInfo, controls: Abilities, log_level: LogLevel) -> SnapshotSlot {
+        let first = Arc::clone(&lock(&self.draw_run(run, controls, log_level)).snapshot);
+        Arc::clone(self.drawn_elsewhere.get_or_init(|| Arc::new(Mutex::new(first))))
+    }
+
+    /// The same for our own dashboard.
+    pub(crate) fn draw_run(&self, run: &RunInfo, controls: Abilities, log_level: LogLevel) -> RunSlot {
         let state = &mut self.process().fold.state;
         state.log_level = log_level;
         state.base.controls = controls;
         state.base.title.clone_from(&run.title);
         state.base.about.clone_from(&run.about);
-        let first = state.snapshot(self.clock.now());
+        let first = state.run_snapshot(self.clock.now());
         Arc::clone(self.drawn.get_or_init(|| Arc::new(Mutex::new(first))))
     }
 
@@ -191,7 +203,11 @@ impl LiveRun {
                 let state = &mut state.fold.state;
                 state.base.clock.measured_percent = speed.add_at(state.base.clock.live_speed(), interval, now.since(drawn_time));
                 state.base.load = load.read(std::mem::take(&mut lag));
-                *lock(slot) = state.snapshot(now);
+                let latest = state.run_snapshot(now);
+                if let Some(slot) = self.drawn_elsewhere.get() {
+                    *lock(slot) = Arc::clone(&latest.snapshot);
+                }
+                *lock(slot) = latest;
                 (drawn, drawn_time) = (Instant::now(), now);
             }
             drop(state);
@@ -278,7 +294,7 @@ impl LiveRun {
             // It fails only after a panic.
             let _ = thread.join();
         }
-        self.drawn.get().map(|slot| lock(slot).clone())
+        self.drawn.get().map(|slot| Arc::clone(&lock(slot).snapshot))
     }
 }
 

@@ -1,9 +1,10 @@
 //! How to show a run: as a dashboard on a terminal, or as plain lines or JSON lines.
 
 use super::log::{self, LogError, LogGuard};
-use super::{SnapshotSlot, signals};
+use super::signals;
 use crate::config::preferences;
 use crate::error::CliError;
+use crate::live_run::RunSlot;
 use crate::output::standard::{Backpressure, Printer, abandon_terminal};
 use crate::output::write_stderr;
 use crate::shutdown::{Reason, Shutdown};
@@ -166,7 +167,7 @@ pub(crate) fn restore_terminal() {
 /// Starts the thread. When the dashboard ends for any reason, so does the run, because the user could neither see nor quit it.
 pub(crate) fn start_dashboard(
     options: Options,
-    slot: SnapshotSlot,
+    slot: RunSlot,
     shutdown: Shutdown,
     guard: Sender<()>,
     on_command: impl Fn(RunCommand) + Send + 'static,

@@ -1,8 +1,9 @@
 //! Shows the two runs of a lesson and its answer on the dashboard.
 
+use super::SNAPSHOT_INTERVAL;
 use super::display::{configured_options, start_dashboard, wait_for_dashboard};
-use super::{SNAPSHOT_INTERVAL, SnapshotSlot};
 use crate::error::CliError;
+use crate::live_run::RunSlot;
 use crate::shutdown::{Reason, Shutdown};
 use rumormill_node::util::lock;
 use rumormill_scenario::preset::lessons::LessonRuns;
@@ -19,7 +20,7 @@ pub(crate) fn show(runs: LessonRuns, theme: Option<ThemeName>, shutdown: &Shutdo
     let save: SaveRun = Rc::new(|preset, changes| save_preset(preset, changes, Path::new("")));
     let mut simulation = LiveSimulation::start_lesson(runs, save);
     simulation.on_save_as(Rc::new(|preset, changes, name| save_preset_as(preset, changes, Path::new(""), name)));
-    let slot: SnapshotSlot = Arc::new(Mutex::new(simulation.snapshot(Duration::ZERO)));
+    let slot: RunSlot = Arc::new(Mutex::new(simulation.run_snapshot(Duration::ZERO)));
 
     let (sender, commands) = mpsc::channel();
     // The lesson may have ended already.
@@ -38,7 +39,7 @@ pub(crate) fn show(runs: LessonRuns, theme: Option<ThemeName>, shutdown: &Shutdo
         }
 
         if has_command || simulation.has_new_slide() || shown.elapsed() >= SNAPSHOT_INTERVAL {
-            *lock(&slot) = simulation.snapshot(shown.elapsed());
+            *lock(&slot) = simulation.run_snapshot(shown.elapsed());
             shown = Instant::now();
         }
     }

@@ -171,7 +171,7 @@ impl Session {
         } else if let Some(state) = &self.outputs.state {
             let mut options = plan.display.dashboard_options()?;
             options.autoplay = plan.is_unattended;
-            let slot = state.draw(&self.info, abilities, plan.display.log_level());
+            let slot = state.draw_run(&self.info, abilities, plan.display.log_level());
 
             let (guard, ended) = channel();
             start_dashboard(options, slot, shutdown, guard, on_command).map_err(CliError::thread)?;

@@ -1,8 +1,9 @@
 //! Plays a recording: on the dashboard, as lines, or into a log for ShiViz.
 
+use super::SNAPSHOT_INTERVAL;
 use super::display::{DisplayArguments, start_dashboard, wait_for_dashboard};
-use super::{SNAPSHOT_INTERVAL, SnapshotSlot};
 use crate::error::CliError;
+use crate::live_run::RunSlot;
 use crate::output::mixup::{self, Wanted};
 use crate::output::report::{self, write_error};
 use crate::output::standard::Backpressure;
@@ -159,7 +160,7 @@ impl<'a> Replay<'a> {
         (player.speed, player.story_sets_speed) = (self.speed.unwrap_or(Speed::REAL), self.speed.is_none());
         // The first frame already shows the events of the start.
         player.seek(self.at).map_err(failed)?;
-        let slot: SnapshotSlot = Arc::new(Mutex::new(player.snapshot()));
+        let slot: RunSlot = Arc::new(Mutex::new(player.run_snapshot()));
         let (sender, commands) = mpsc::channel();
         // The player may have ended already.
         let on_command = move |command: RunCommand| {
@@ -248,7 +249,7 @@ fn output_error(error: io::Error) -> CliError {
 /// Plays and handles commands until the shutdown.
 fn play(
     player: &mut Player,
-    slot: &SnapshotSlot,
+    slot: &RunSlot,
     commands: &Receiver<UserCommand>,
     shutdown: &Shutdown,
 ) -> Result<(), RecordingError> {
@@ -280,7 +281,7 @@ fn play(
         last = Instant::now();
         player.measure(last_snapshot.elapsed(), meter.read(Duration::ZERO));
         last_snapshot = Instant::now();
-        *lock(slot) = player.snapshot();
+        *lock(slot) = player.run_snapshot();
     }
     Ok(())
 }

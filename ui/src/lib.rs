@@ -8,7 +8,7 @@
 //!
 //! let run = RunInfo { nodes: vec!["alice".into(), "bob".into()], ..RunInfo::default() };
 //! let mut app = App::new(Options::default());
-//! app.set_snapshot(RunState::new(&run).snapshot(run.start));
+//! app.set_run_snapshot(RunState::new(&run).run_snapshot(run.start));
 //!
 //! let mut screen = Buffer::empty(Rect::new(0, 0, 80, 24));
 //! app.draw(screen.area, &mut screen);

@@ -19,7 +19,7 @@ use picture::Picture;
 use ratatui::layout::Rect;
 use rumormill_node::store::text_file::TextReader;
 use rumormill_scenario::recording::{Player, Reader};
-use rumormill_scenario::state::model::{Load, LogLevel, RunCommand, Snapshot, UserCommand};
+use rumormill_scenario::state::model::{Load, LogLevel, RunCommand, RunSnapshot, UserCommand};
 use rumormill_ui::{App, ColorDepth, Gesture, Input, Key, KeyCode, Options, ThemeName, TimeZone};
 use run::{Run, Settings};
 use std::io::Read;
@@ -45,7 +45,7 @@ pub struct Playground {
     source: Source,
     app: App,
     /// The latest state.
-    snapshot: Arc<Snapshot>,
+    snapshot: RunSnapshot,
     picture: Picture,
     /// When time passed last, and when the last state was shown.
     turned: Instant,
@@ -146,7 +146,7 @@ impl Playground {
         let mut playground = Self {
             source,
             app,
-            snapshot: Arc::default(),
+            snapshot: RunSnapshot::default(),
             picture: Picture::default(),
             turned: now,
             shown: now,
@@ -194,14 +194,14 @@ impl Playground {
     fn show(&mut self) {
         let interval = std::mem::replace(&mut self.shown, Instant::now()).elapsed();
         self.snapshot = match &mut self.source {
-            Source::Run(run) => run.simulation.snapshot(interval),
+            Source::Run(run) => run.simulation.run_snapshot(interval),
             Source::Replay(player) => {
                 player.measure(interval, Load::default());
-                player.snapshot()
+                player.run_snapshot()
             }
             Source::Member(member) => member.snapshot(),
         };
-        self.needs_drawing |= self.app.set_snapshot(Arc::clone(&self.snapshot));
+        self.needs_drawing |= self.app.set_run_snapshot(self.snapshot.clone());
     }
 
     /// Sets the size of the dashboard. Everything is drawn again.

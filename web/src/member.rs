@@ -13,7 +13,7 @@ use rumormill_node::store::MemoryStore;
 use rumormill_node::util::lock;
 use rumormill_node::wire::Message;
 use rumormill_scenario::class::{Feed, Instruction, Missed, NextLine, Reporter, WAITING};
-use rumormill_scenario::state::model::{Abilities, RunCommand, Snapshot, UserCommand};
+use rumormill_scenario::state::model::{Abilities, RunCommand, RunSnapshot, UserCommand};
 use rumormill_scenario::state::{
     ConversationReader, CurrentEvents, EventFold, EventQueue, Record, RunEvent, RunInfo, agent_with_name,
 };
@@ -275,7 +275,7 @@ impl Member {
         self.connection.as_mut().map(Connection::take_written).unwrap_or_default()
     }
 
-    pub(crate) fn snapshot(&mut self) -> Arc<Snapshot> {
+    pub(crate) fn snapshot(&mut self) -> RunSnapshot {
         let now = system_time();
         if let Some(reader) = &mut self.conversation
             && let Some(news) = reader.poll(|query| Some(self.simulation.capture(OWN)?.read(now, query)))
@@ -283,7 +283,7 @@ impl Member {
             self.events.control(now, news);
         }
         self.fold.catch_up(now, |line| self.lines.add(line));
-        self.fold.state.snapshot(now)
+        self.fold.state.run_snapshot(now)
     }
 
     pub(crate) fn execute(&mut self, command: RunCommand) {

@@ -6,7 +6,7 @@ use super::{Readers, RunListener, RunSettings, SavePresetAs, Scenario, ScenarioR
 use crate::measure::{Outcome, SpeedMeter};
 use crate::preset::lessons::LessonRuns;
 use crate::preset::{EngineKind, Preset, TimelineEntry};
-use crate::state::model::{RunCommand, Snapshot, UserCommand};
+use crate::state::model::{RunCommand, RunSnapshot, Snapshot, UserCommand};
 use crate::state::{EventFold, EventQueue, Record, RunEvent, RunInfo};
 use crate::values::Speed;
 use rumormill_node::proto::Time;
@@ -149,23 +149,28 @@ impl LiveSimulation {
 
     /// The state now. `interval` is the real time since the last one.
     pub fn snapshot(&mut self, interval: Duration) -> Arc<Snapshot> {
+        self.run_snapshot(interval).snapshot
+    }
+
+    /// The same with the facts that only a dashboard needs.
+    pub fn run_snapshot(&mut self, interval: Duration) -> RunSnapshot {
         let now = *lock(&self.collector.now);
         let passed = now.since(std::mem::replace(&mut self.shown, now));
         let clock = &mut self.fold.state.base.clock;
         clock.measured_percent = self.meter.add_at(clock.live_speed(), interval, passed);
 
-        let snapshot = self.own_snapshot();
-        self.shown_slide = snapshot.slide;
+        let run = self.own_snapshot();
+        self.shown_slide = run.slide;
         match &mut self.lesson {
-            Some(lesson) => lesson.present(snapshot),
-            None => snapshot,
+            Some(lesson) => RunSnapshot { snapshot: lesson.present(run.snapshot), ..run },
+            None => run,
         }
     }
 
     /// The state of the current run, regardless of any lesson.
-    fn own_snapshot(&mut self) -> Arc<Snapshot> {
+    fn own_snapshot(&mut self) -> RunSnapshot {
         self.collect();
-        self.fold.state.snapshot(*lock(&self.collector.now))
+        self.fold.state.run_snapshot(*lock(&self.collector.now))
     }
 
     /// Carries out any command.
@@ -188,7 +193,7 @@ impl LiveSimulation {
         };
 
         let command = lesson.localize(command);
-        let snapshot = self.own_snapshot();
+        let snapshot = self.own_snapshot().snapshot;
         if lesson.part() == Part::Answer {
             // Both runs are over.
         } else if LessonProgress::ends_run(&command, &snapshot) {

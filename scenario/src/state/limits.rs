@@ -128,6 +128,16 @@ pub const TICK: Duration = Duration::from_millis(250);
 pub const MAX_TICKS: u64 = 2_400;
 /// Time constant for smoothing the rate of a synchronization.
 pub const SYNC_SMOOTHING: Duration = Duration::from_secs(5);
+/// The same for the rate behind the time left, which has to bridge the pauses for further headers.
+pub(super) const ESTIMATE_SMOOTHING: Duration = Duration::from_secs(30);
+/// The time left keeps to its rate until that is off by this factor.
+pub(super) const ESTIMATE_TOLERANCE: f64 = 1.25;
+/// For how long the lag of a node is kept.
+pub const LAG_HISTORY: Duration = Duration::from_secs(120);
+/// Peers that are remembered for having sent headers in one synchronization.
+pub(super) const HEADER_SOURCES: usize = 16;
+/// Requests for blocks that are remembered: as many as a node has open.
+pub(super) const PENDING_REQUESTS: usize = rumormill_node::proto::limits::BODY_WINDOW;
 /// A synchronization has no speed and no ETA once nothing has arrived for the time that this many blocks took before.
 pub const SYNC_STALL_BLOCKS: f64 = 4.0;
 /// The least such time: a late block is requested from another peer sooner.

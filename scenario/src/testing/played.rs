@@ -2,7 +2,7 @@
 
 use crate::preset::{BUILT_IN, Plan, Preset};
 use crate::run::{Readers, RunListener, RunSettings, Scenario, supported_controls};
-use crate::state::model::Snapshot;
+use crate::state::model::{RunSnapshot, Snapshot};
 use crate::state::{RunEvent, RunInfo, RunState};
 use crate::values::Speed;
 use rumormill_node::proto::{EventSink, Time};
@@ -21,11 +21,15 @@ impl RunListener for Audience {
 /// What the dashboard of a preset has at a moment.
 pub fn played(name: &str, until: Duration) -> Arc<Snapshot> {
     let (_, text) = BUILT_IN.iter().find(|(known, _)| *known == name).expect("a built-in preset");
-    let preset = Preset::parse(name, text).expect("a valid preset");
-    let scenario = Scenario::simulated(&preset);
+    played_preset(&Preset::parse(name, text).expect("a valid preset"), until).snapshot
+}
+
+/// The same for any preset, with the facts that only a dashboard needs.
+pub fn played_preset(preset: &Preset, until: Duration) -> RunSnapshot {
+    let scenario = Scenario::simulated(preset);
     let start = scenario.start_time();
 
-    let mut state = RunState::new(&RunInfo::new(&preset, Plan::new(&preset).count, start, Speed::REAL));
+    let mut state = RunState::new(&RunInfo::new(preset, Plan::new(preset).count, start, Speed::REAL));
     state.base.controls = supported_controls(preset.engine, false);
     let audience = Arc::new(Audience(Mutex::new(state)));
     let for_events = Arc::clone(&audience);
@@ -38,5 +42,5 @@ pub fn played(name: &str, until: Duration) -> Arc<Snapshot> {
     while runner.is_skipping() {
         runner.turn();
     }
-    lock(&audience.0).snapshot(start + until)
+    lock(&audience.0).run_snapshot(start + until)
 }

@@ -102,6 +102,31 @@ pub fn duration(value: Duration) -> String {
     }
 }
 
+/// Rounds an estimate to about as many digits as can be right.
+pub(crate) fn round_estimate(time: Duration) -> Duration {
+    let seconds = time.as_secs().max(1);
+    let step = match seconds {
+        0..5 => 1,
+        5..=30 => 5,
+        31..=100 => 10,
+        101..=900 => 60,
+        901..=6_000 => 300,
+        _ => 3_600,
+    };
+    Duration::from_secs(seconds.saturating_add(step / 2) / step * step)
+}
+
+/// `about 40 s left`, `about a minute left`, `about 15 minutes left`
+pub fn time_left(time: Duration) -> String {
+    match round_estimate(time).as_secs() {
+        0..5 => "a few seconds left".to_owned(),
+        60 => "about a minute left".to_owned(),
+        seconds @ ..=100 => format!("about {seconds} s left"),
+        seconds @ ..=6_000 => format!("about {} minutes left", seconds / 60),
+        seconds => format!("about {} hours left", exact(seconds / 3_600)),
+    }
+}
+
 /// `0.4 ms`, `84 ms`, `1.2 s`, `41 s`
 pub fn millis(value: Duration) -> String {
     let micros = value.as_micros();
@@ -235,6 +260,24 @@ pub fn short_id(id: &str) -> &str {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn time_left_has_no_more_digits_than_can_be_right() {
+        let texts = [0, 4, 7, 34, 64, 99, 101, 1_000, 6_001].map(|seconds| time_left(Duration::from_secs(seconds)));
+        let expected = [
+            "a few seconds",
+            "a few seconds",
+            "about 5 s",
+            "about 30 s",
+            "about a minute",
+            "about 100 s",
+            "about 2 minutes",
+            "about 15 minutes",
+            "about 2 hours",
+        ];
+        assert_eq!(texts, expected.map(|text| format!("{text} left")));
+        assert!(time_left(Duration::MAX).ends_with("hours left"));
+    }
 
     #[test]
     fn values_are_formatted_for_people() {

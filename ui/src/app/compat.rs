@@ -2,9 +2,15 @@
 
 use super::App;
 use crate::keys::{Gesture, Input};
-use rumormill_scenario::state::model::{RunCommand, UserCommand};
+use rumormill_scenario::state::model::{RunCommand, Snapshot, UserCommand};
+use std::sync::Arc;
 
 impl App {
+    /// [`set_run_snapshot`](Self::set_run_snapshot) without the further facts, so the Sync view shows less.
+    pub fn set_snapshot(&mut self, snapshot: Arc<Snapshot>) -> bool {
+        self.set_run_snapshot(snapshot.into())
+    }
+
     /// [`respond`](Self::respond) for an input.
     pub fn handle(&mut self, input: &Input) -> Option<UserCommand> {
         self.respond_within_limits(&input.clone().into())?.into_user()

@@ -40,7 +40,7 @@ use handlers::typing::Typing;
 use notices::Notices;
 use options::Options;
 use ratatui::layout::Rect;
-use rumormill_scenario::state::model::{RunCommand, Snapshot, UserCommand};
+use rumormill_scenario::state::model::{RunCommand, RunSnapshot, Snapshot, UserCommand};
 use std::sync::Arc;
 use std::time::Duration;
 use story::Story;
@@ -97,13 +97,14 @@ impl App {
     }
 
     /// Shows a newer snapshot, or keeps it until the screen is unfrozen. Returns whether the screen changes.
-    pub fn set_snapshot(&mut self, snapshot: Arc<Snapshot>) -> bool {
+    pub fn set_run_snapshot(&mut self, snapshot: RunSnapshot) -> bool {
         let Some(snapshot) = self.playback.receive(snapshot) else { return false };
         self.show(snapshot);
         true
     }
 
-    fn show(&mut self, snapshot: Arc<Snapshot>) {
+    fn show(&mut self, RunSnapshot { snapshot, sync_details, .. }: RunSnapshot) {
+        self.ui.sync_details = sync_details;
         let is_first = self.ui.snapshot.nodes.is_empty();
         self.notices.age(&self.ui, &snapshot);
         self.playback.age_requests();

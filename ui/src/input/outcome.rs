@@ -5,7 +5,7 @@ use crate::keys::Action;
 use crate::state::input_line::MAX_TEXT;
 use crate::state::location::Screen;
 use crate::view_id::ViewId;
-use rumormill_scenario::state::model::{Relay, RelayKind, RunCommand, Snapshot, UserCommand};
+use rumormill_scenario::state::model::{Relay, RelayKind, RunCommand, RunSnapshot, Snapshot, UserCommand};
 use std::sync::Arc;
 
 /// A handler changes its own state, and returns whatever else has to happen. `App::apply` carries that out.
@@ -23,7 +23,7 @@ pub(crate) enum Outcome {
     /// Return to the first screen.
     LeaveAll,
     /// Show another moment of the run.
-    Show(Arc<Snapshot>),
+    Show(RunSnapshot),
     /// The same as the key of an action.
     Perform(Action),
     Send(UserCommand),

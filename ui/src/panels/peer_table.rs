@@ -193,23 +193,32 @@ const TITLES: &[&str] =
 pub(crate) struct Peers {
     pub table: Table,
     sort_keys: &'static [SortKey<SortValue>],
+    is_listed: Listing,
 }
+
+/// Whether a peer of a node belongs in a table.
+type Listing = fn(&Node, PeerRow<'_>) -> bool;
 
 impl Default for Peers {
     fn default() -> Self {
-        Self::new("peers", TITLES, &SORT_KEYS)
+        Self::new("peers", TITLES, &SORT_KEYS, |_, _| true)
     }
 }
 
 impl Peers {
-    pub(crate) fn new(name: &'static str, titles: &'static [&'static str], sort_keys: &'static [SortKey<SortValue>]) -> Self {
-        Self { table: Table::new(name, titles, sort_keys), sort_keys }
+    pub(crate) fn new(
+        name: &'static str,
+        titles: &'static [&'static str],
+        sort_keys: &'static [SortKey<SortValue>],
+        is_listed: Listing,
+    ) -> Self {
+        Self { table: Table::new(name, titles, sort_keys), sort_keys, is_listed }
     }
 
     /// The rows that the filter shows. The user can sort the connected ones, which stay above the others.
     fn rows<'a>(&self, node: &'a Node) -> Vec<PeerRow<'a>> {
         let mut rows = PeerRow::all(node);
-        rows.retain(|row| self.matches(*row));
+        rows.retain(|row| (self.is_listed)(node, *row) && self.matches(*row));
         let connected = rows.iter().take_while(|row| row.connected().is_some()).count();
         self.table.sort(self.sort_keys, &mut rows[..connected], |value, row| row.connected().map_or(0.0, value));
         rows
@@ -245,24 +254,27 @@ impl Peers {
 
     /// Draws the table of a node. `is_short` leaves out the details.
     pub(crate) fn draw(&mut self, ctx: &mut RenderContext<'_>, area: Rect, node: &Node, is_short: bool) {
-        self.draw_columns(ctx, area, node, cells(node, is_short), stretch);
+        let mut notes: Vec<_> = self.choices(ctx).into_iter().flatten().map(|note| (note, ctx.theme.title)).collect();
+        notes.extend(counts(ctx, node));
+        let list = ctx.frame_with_counts(area, &ctx.title_of("Peers", node), notes);
+        self.draw_rows(ctx, list, node, cells(node, is_short), stretch);
     }
 
-    /// The same with other columns. `cells` returns those of a peer, and `stretch` makes columns wider if there is a free width.
-    pub(crate) fn draw_columns<'a, const N: usize>(
+    /// The user's filter and order, as notes for a frame.
+    pub(crate) fn choices(&self, ctx: &RenderContext<'_>) -> [Option<String>; 2] {
+        [filter_note(&self.table.filter), self.table.order(ctx.glyphs.set)]
+    }
+
+    /// Draws the table inside a frame. `cells` returns those of a peer, and `stretch` makes columns wider if there is a free width.
+    pub(crate) fn draw_rows<'a, const N: usize>(
         &mut self,
         ctx: &mut RenderContext<'_>,
-        area: Rect,
+        mut list: Rect,
         node: &'a Node,
         cells: impl Fn(&RenderContext<'_>, &'a Peer, &[Column]) -> [Cell<'a>; N],
         stretch: fn(&mut [Column; N], usize),
     ) {
         let theme = ctx.theme;
-        let choices = [filter_note(&self.table.filter), self.table.order(ctx.glyphs.set)];
-        let mut notes: Vec<_> = choices.into_iter().flatten().map(|note| (note, theme.title)).collect();
-        notes.extend(counts(ctx, node));
-        let mut list = ctx.frame_with_counts(area, &ctx.title_of("Peers", node), notes);
-
         let rows = self.rows(node);
         if rows.is_empty() && !self.table.filter.is_empty() {
             return ctx.placeholder(list, "no match; Esc clears the filter");

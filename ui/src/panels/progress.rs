@@ -1,13 +1,15 @@
 //! The table of nodes with the progress of their synchronization.
 
-use super::nodes;
+use super::catch_up::is_catching_up;
 use super::relays::contains;
+use super::{lag, nodes};
 use crate::canvas::layout::{self, Size};
 use crate::state::{Condition, Hit, RenderContext, UiState};
 use crate::widgets::frame::filter_note;
 use crate::widgets::table::{self, Cell, Column, SortKey, Table};
 use ratatui::layout::Rect;
 use rumormill_node::shared_sort::SharedSort;
+use rumormill_scenario::state::limits::LAG_BLOCKS;
 use rumormill_scenario::state::model::{Node, SyncPhase, SyncStatus};
 use rumormill_scenario::values::format;
 
@@ -25,11 +27,13 @@ const SORT_KEYS: [SortKey<SortValue>; 8] = [
 ];
 
 /// The titles of the columns that can be hidden.
-const TITLES: &[&str] = &["state", "phase", "height", "target", "blocks/s", "ETA", "headers from"];
+const TITLES: &[&str] = &["state", "phase", "height", "target", "blocks/s", "ETA", "headers from", "recent lag", "last catch-up"];
 
 /// Columns for the sign of the selected node.
 const SIGN: usize = 1;
 const MAX_BAR: usize = 40;
+/// Columns for the last catch-up.
+const LAST_CATCH_UP: usize = 38;
 
 /// Whether a node searches, downloads or validates blocks of a longer chain.
 pub(crate) fn is_syncing(node: &Node) -> bool {
@@ -37,31 +41,60 @@ pub(crate) fn is_syncing(node: &Node) -> bool {
     node.is_running() && !is_stuck && !matches!(node.sync.phase, SyncPhase::Idle | SyncPhase::Synced | SyncPhase::Paused)
 }
 
-/// Returns a function for the cells of a node. Their columns have room for those of all nodes.
-fn cells<'a>(nodes: &'a [Node]) -> impl Fn(&RenderContext<'_>, &'a Node) -> [Cell<'a>; 10] {
+/// Whether a node lacks more than a block that is on its way.
+pub(crate) fn is_behind(node: &Node) -> bool {
+    node.is_running() && node.missing_blocks() >= LAG_BLOCKS
+}
+
+/// Returns a function for the cells of a node. Their columns have room for those of all nodes, and those that would be empty have none.
+fn cells<'a>(nodes: &'a [Node]) -> impl Fn(&RenderContext<'_>, &'a Node) -> [Cell<'a>; 12] {
     let [name, state] = nodes::name_and_state(nodes, 2);
     let highest = nodes.iter().map(|node| node.sync.target.max(node.height)).max().unwrap_or(0);
     let heights = format::exact(highest).len().max(6) + nodes::PARENTHESES;
+
+    let has_progress = |node: &Node| is_catching_up(node) || is_behind(node);
+    let (any_progress, any_download) = (nodes.iter().any(has_progress), nodes.iter().any(is_catching_up));
+    let of_progress = move |columns| if any_progress { columns } else { 0 };
+    let of_download = move |columns| if any_download { columns } else { 0 };
+
     move |ctx, node| {
         let (theme, sync) = (ctx.theme, &node.sync);
         let (_, word, state_style) = ctx.node_state(node);
-        let percent = node.synced_percent();
-        let (style, bar_style) = if is_syncing(node) { (theme.text, theme.busy) } else { (theme.label, theme.ok) };
         let (height, height_style) = ctx.known(node.lasting(format::exact(node.height)), theme.text);
-        let when_syncing = |text: String| if is_syncing(node) { text } else { String::new() };
+        let when_syncing = |text: String| if is_catching_up(node) { text } else { String::new() };
+
+        let percent = node.synced_percent().filter(|_| has_progress(node));
+        let bar = Column::number(1, "", of_progress(11));
+        let lags = lag::along_time_axis(ctx, node, table::SPARKLINE as u32);
+        let scale = lags.iter().copied().fold(lag::MIN_SCALE, u64::max);
         [
             name.marked(ctx.node_symbol(node), &node.name, ctx.name_style(&node.name)),
             state.cell(word, state_style),
-            Column::text(6, "phase", 11).cell(when_syncing(format::phase(sync.phase).to_owned()), style),
+            Column::text(6, "phase", of_download(11)).cell(when_syncing(format::phase(sync.phase).to_owned()), theme.text),
             Column::number(3, "height", heights).cell(height, height_style),
-            Column::number(3, "target", heights).cell(when_syncing(format::exact(sync.target.max(node.height))), style),
-            Column::number(0, "sync", 6).cell(percent.map(|percent| format!("{percent}%")).unwrap_or_default(), theme.text),
-            Column::number(1, "", 11).bar(percent.unwrap_or(0) as f64, 100.0, bar_style),
-            Column::number(5, "blocks/s", 9).cell(when_syncing(sync.speed().map(format::decimal).unwrap_or_default()), style),
-            Column::number(4, "ETA", format::DURATION_WIDTH + 1).cell(sync.eta.map(format::duration).unwrap_or_default(), style),
-            Column::text(7, "  headers from", 15).cell(format!("  {}", sync.from.as_deref().unwrap_or_default()), style),
+            Column::number(3, "target", of_download(heights))
+                .cell(when_syncing(format::exact(sync.target.max(node.height))), theme.text),
+            Column::number(0, "sync", of_progress(6))
+                .cell(percent.map(|percent| format!("{percent}%")).unwrap_or_default(), theme.text),
+            percent.map_or_else(|| bar.cell("", theme.text), |percent| bar.bar(percent as f64, 100.0, theme.busy)),
+            Column::number(5, "blocks/s", of_download(9))
+                .cell(when_syncing(sync.speed().map(format::decimal).unwrap_or_default()), theme.text),
+            Column::number(4, "ETA", of_download(format::DURATION_WIDTH + 1))
+                .cell(sync.eta.map(format::duration).unwrap_or_default(), theme.text),
+            Column::text(7, "  headers from", of_download(15))
+                .cell(format!("  {}", sync.from.as_deref().unwrap_or_default()), theme.text),
+            Column::text(8, "  recent lag", table::SPARKLINE + 4).sparkline(lags, scale, theme.busy),
+            Column::text(9, "last catch-up", LAST_CATCH_UP).cell(last_catch_up(ctx, node), theme.text),
         ]
     }
+}
+
+/// `1,912 blocks in 58.0 s, 2m 10s ago`
+fn last_catch_up(ctx: &RenderContext<'_>, node: &Node) -> String {
+    let Some(details) = ctx.ui.sync_details.get(&node.index) else { return String::new() };
+    let Some(last) = &details.last else { return "none".to_owned() };
+    let age = format::duration(ctx.snapshot.clock.elapsed.saturating_sub(last.ended_at));
+    format!("{} blocks in {}, {age} ago", format::exact(last.blocks), format::millis(last.took))
 }
 
 #[derive(Clone)]

@@ -44,11 +44,13 @@ use rumormill_node::small_map::SmallMap;
 use rumormill_scenario::preset::Stage;
 use rumormill_scenario::state::diagnosis::Assessment;
 use rumormill_scenario::state::model::{
-    FaultKind, MessageCount, Node, Payment, Relay, RelayKind, RunCommand, RunKind, Sequence, Severity, Snapshot, Totals,
+    FaultKind, MessageCount, Node, Payment, Relay, RelayKind, RunCommand, RunKind, Sequence, Severity, Snapshot, SyncDetails,
+    Totals,
 };
 use rumormill_scenario::values::format;
 use spotlight::Spotlight;
 use spread::Spread;
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 use time_zone::TimeZone;
@@ -62,6 +64,8 @@ pub(crate) struct UiState {
     pub snapshot: Arc<Snapshot>,
     /// The same with all counters since the start.
     latest: Arc<Snapshot>,
+    /// By the index of each node.
+    pub sync_details: Arc<BTreeMap<u32, SyncDetails>>,
     pub summary: Summary,
     pub location: Location,
     /// Index of the selected node. It and its peer go along from screen to screen.

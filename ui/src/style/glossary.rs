@@ -62,6 +62,8 @@ const DETAILS: &[(&str, &str)] = &[
     ("target", "The height that the node wants to reach"),
     ("ETA", "The time until the node has caught up, at its current rate"),
     ("ping", "The time from a question to its answer"),
+    ("recent lag", "How many blocks the node has been behind in the last two minutes"),
+    ("last catch-up", "The last time that the node downloaded more than a few blocks"),
     ("window", "Blocks requested from a peer, and how many may be requested at a time"),
     ("blocks", "Blocks that the peer sent"),
     ("blocks/s", "Blocks received per second"),

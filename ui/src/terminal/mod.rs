@@ -16,7 +16,7 @@ use ratatui::crossterm::event::{DisableBracketedPaste, DisableMouseCapture, Enab
 use ratatui::crossterm::style::force_color_output;
 use ratatui::crossterm::{cursor, execute, queue, terminal};
 use ratatui::layout::Rect;
-use rumormill_scenario::state::model::{RunCommand, Snapshot, UserCommand};
+use rumormill_scenario::state::model::{RunCommand, RunSnapshot, Snapshot, UserCommand};
 use std::env;
 use std::io::{self, IsTerminal as _, Write as _};
 use std::mem::ManuallyDrop;
@@ -121,7 +121,7 @@ fn enter(has_mouse: bool) -> io::Result<()> {
 /// If standard input or output is not a terminal, or if the terminal is closed or fails.
 pub fn show(
     options: Options,
-    mut latest: impl FnMut() -> Option<Arc<Snapshot>>,
+    mut latest: impl FnMut() -> Option<RunSnapshot>,
     should_stop: &AtomicBool,
     mut on_command: impl FnMut(RunCommand),
     mut on_suspend: impl FnMut(),
@@ -147,7 +147,8 @@ pub fn run(
             on_command(command);
         }
     };
-    open(options, Host { latest: &mut latest, should_stop, respond, on_command, on_suspend: &mut on_suspend })
+    let latest = &mut || latest().map(RunSnapshot::from);
+    open(options, Host { latest, should_stop, respond, on_command, on_suspend: &mut on_suspend })
 }
 
 fn open(options: Options, host: Host<'_>) -> io::Result<()> {
@@ -172,7 +173,7 @@ fn open(options: Options, host: Host<'_>) -> io::Result<()> {
 
 /// The program that runs the dashboard. [`show`] describes the fields.
 struct Host<'a> {
-    latest: &'a mut dyn FnMut() -> Option<Arc<Snapshot>>,
+    latest: &'a mut dyn FnMut() -> Option<RunSnapshot>,
     should_stop: &'a AtomicBool,
     respond: fn(&mut App, &Gesture) -> Option<RunCommand>,
     on_command: &'a mut dyn FnMut(RunCommand),
@@ -247,7 +248,7 @@ impl<'a> Dashboard<'a> {
     /// Gives the app what changes without the user: the run, the time, and the terminal's background.
     fn update(&mut self) {
         if let Some(snapshot) = (self.host.latest)() {
-            self.needs_redraw |= self.app.set_snapshot(snapshot);
+            self.needs_redraw |= self.app.set_run_snapshot(snapshot);
         }
 
         if self.last_animation.elapsed() >= ANIMATION_FRAME {

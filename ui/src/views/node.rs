@@ -22,6 +22,7 @@ use crate::widgets::table::Table;
 use ratatui::layout::Rect;
 use rumormill_scenario::state::limits::HISTORY_BLOCKS;
 use rumormill_scenario::state::model::{Node, NodeState};
+use rumormill_scenario::values::format;
 
 const PEERS: Panel = 0;
 const RELAYS: Panel = 1;
@@ -53,6 +54,14 @@ impl Default for NodePage {
 /// Whether a node downloads so many blocks that they are not listed among the messages.
 fn has_long_download(node: &Node) -> bool {
     node.state == NodeState::Syncing && node.sync.target.saturating_sub(node.sync.start) > HISTORY_BLOCKS
+}
+
+fn draw_download(ctx: &mut RenderContext<'_>, area: Rect, node: &Node) {
+    let speed = node.sync.speed().map(|speed| format!("{} blocks/s", format::decimal(speed)));
+    let note = ctx.join([speed, node.sync.eta.map(format::time_left)]);
+    if let Some(map) = downloads::Map::of(ctx, node) {
+        map.draw(ctx, area, &ctx.title_of("Download", node), &note);
+    }
 }
 
 impl View for NodePage {
@@ -165,7 +174,8 @@ impl View for NodePage {
 
     /// During a download, its map takes the place of the messages, of which there are few. These take that of the cards.
     fn areas(&self, ctx: &RenderContext<'_>, area: Rect) -> Vec<(Panel, Rect)> {
-        let is_downloading = ctx.ui.selected_node().is_some_and(has_long_download);
+        let is_downloading =
+            ctx.ui.selected_node().is_some_and(|node| has_long_download(node) && downloads::Map::of(ctx, node).is_some());
         let [large, low] = if is_downloading { [DOWNLOAD, RELAYS] } else { [RELAYS, CHAIN] };
         let size = Size::of(ctx.buf.area);
         let table = rows(ctx.ui.peer_room.rows(), size.border_rows() + 1);
@@ -193,7 +203,7 @@ impl View for NodePage {
             EVENTS => self.events.draw(ctx, area),
             BANDWIDTH => bandwidth::draw(ctx, area, Some(node)),
             CHAIN => cards::draw(ctx, area),
-            DOWNLOAD => downloads::map(ctx, area, node),
+            DOWNLOAD => draw_download(ctx, area, node),
             _ => mining::draw(ctx, area, node),
         }
     }

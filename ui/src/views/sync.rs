@@ -2,36 +2,33 @@
 
 use super::{View, conversation};
 use crate::canvas::layout::{self, Size};
-use crate::canvas::line_writer::width;
 use crate::input::outcome::Outcome;
 use crate::keys::Action;
 use crate::panels::blocks::Blocks;
+use crate::panels::downloads::Map;
 use crate::panels::peer_table::Peers;
-use crate::panels::progress::{Progress, is_syncing};
-use crate::panels::{bandwidth, chain, downloads};
+use crate::panels::progress::{Progress, is_behind};
+use crate::panels::{catch_up, chain, lag, sources};
 use crate::state::listening::Listening;
 use crate::state::location::Screen;
-use crate::state::{Condition, RenderContext, UiState};
+use crate::state::{RenderContext, UiState};
 use crate::view_id::{Panel, ViewId};
 use crate::widgets::list::rows;
 use crate::widgets::table::Table;
 use ratatui::layout::Rect;
 use rumormill_node::small_set::SmallSet;
-use rumormill_scenario::state::diagnosis::{describe_sync, explain_obstacle};
-use rumormill_scenario::state::model::{self, SyncPhase};
-use rumormill_scenario::values::format;
+use rumormill_scenario::state::diagnosis::describe_sync;
+use rumormill_scenario::state::model::{Node, Snapshot};
+use std::cmp::Reverse;
 
 /// The peers of one node, or the table of all nodes.
 const LIST: Panel = 0;
 const BLOCKS: Panel = 1;
-const TRAFFIC: Panel = 2;
-/// Smallest height of the blocks below the table.
-const MIN_BLOCKS: u16 = 7;
-/// Smallest height of the traffic chart.
-const MIN_CHART: u16 = 8;
-/// Smallest and largest width of the bar for the progress.
-const MIN_BAR: usize = 8;
-const MAX_BAR: usize = 60;
+const LAG: Panel = 2;
+/// Smallest height of the blocks and their sources above a chart.
+const MIN_BLOCKS: u16 = 6;
+/// Smallest height of the chart.
+const MIN_CHART: u16 = 5;
 
 #[derive(Clone)]
 pub(crate) struct SyncPage {
@@ -42,25 +39,7 @@ pub(crate) struct SyncPage {
 
 impl Default for SyncPage {
     fn default() -> Self {
-        Self {
-            nodes: Progress::default(),
-            peers: Peers::new("downloads", downloads::TITLES, &downloads::SORT_KEYS),
-            blocks: Blocks::default(),
-        }
-    }
-}
-
-/// What a node does to synchronize.
-const fn phase_label(phase: SyncPhase) -> &'static str {
-    match phase {
-        SyncPhase::Idle => "idle: no peer to ask",
-        SyncPhase::Discovering => "looking for a longer chain",
-        SyncPhase::Headers => "downloading headers",
-        SyncPhase::State => "downloading the state",
-        SyncPhase::Blocks => "downloading blocks",
-        SyncPhase::Validating => "validating blocks",
-        SyncPhase::Synced => "synchronized",
-        SyncPhase::Paused => "synchronization is paused",
+        Self { nodes: Progress::default(), peers: sources::table(), blocks: Blocks::default() }
     }
 }
 
@@ -68,6 +47,13 @@ impl View for SyncPage {
     fn opened(&mut self, ui: &mut UiState) {
         self.blocks = Blocks::default();
         ui.here_mut().one_node = matches!(ui.screen(), Screen::Downloads) || ui.snapshot.nodes.len() == 1;
+
+        if !ui.here().one_node
+            && let Some(node) = furthest_behind(&ui.snapshot)
+        {
+            ui.select_node(node);
+            ui.here_mut().one_node = true;
+        }
     }
 
     /// Selects a visible node, so that keys apply to the highlighted row.
@@ -133,47 +119,62 @@ impl View for SyncPage {
             return rest;
         }
         let Some(node) = ctx.ui.selected_node() else { return area };
-        // On the smallest screens the bar takes the place of the list.
-        let (head, rest) = layout::top(area, if !is_tiny || is_syncing(node) && area.height < 4 { 2 } else { 1 });
-        draw_state(ctx, head, node);
-        draw_progress(ctx, layout::row(head, 1), node);
+        // The header has the state of a single node.
+        let (state, rest) = layout::top(area, u16::from(is_tiny || ctx.snapshot.nodes.len() > 1));
+        draw_state(ctx, state, node);
+        if is_tiny || ctx.ui.here().enlarged {
+            return rest;
+        }
+
+        let (steps, rest) = layout::top(rest, catch_up::height(Size::of(ctx.buf.area), node));
+        ctx.active = false;
+        catch_up::draw(ctx, steps, node);
         rest
     }
 
     fn areas(&self, ctx: &RenderContext<'_>, area: Rect) -> Vec<(Panel, Rect)> {
         let size = Size::of(ctx.buf.area);
         let table_rows = |count: usize| rows(count.max(1), size.border_rows() + 1);
-        let block_rows = layout::share(area.height, 36);
         if !ctx.ui.here().one_node {
             let (nodes, rest) = layout::top(area, table_rows(ctx.expected_nodes()));
-            if rest.height < MIN_BLOCKS {
+            if rest.height < MIN_CHART {
                 return vec![(LIST, area)];
             }
-            let has_chart = size == Size::Full && rest.height >= block_rows + MIN_CHART;
-            let (blocks, traffic) = layout::top(rest, if has_chart { block_rows } else { rest.height });
-            return vec![(LIST, nodes), (BLOCKS, blocks), (TRAFFIC, traffic)];
+            let block_rows = layout::share(area.height, 36);
+            let has_blocks = size == Size::Full && rest.height >= block_rows + MIN_CHART;
+            let (blocks, lag) = layout::top(rest, if has_blocks { block_rows } else { 0 });
+            return vec![(LIST, nodes), (BLOCKS, blocks), (LAG, lag)];
         }
-        let peer_rows = table_rows(ctx.ui.peer_room.rows());
-        if size != Size::Full {
-            let (blocks, peers) = layout::bottom(area, peer_rows.min(area.height.saturating_sub(MIN_BLOCKS)).max(3));
-            return vec![(BLOCKS, blocks), (LIST, peers)];
-        }
-        let (blocks, rest) = layout::top(area, block_rows);
-        let has_chart = rest.height >= peer_rows.saturating_add(MIN_CHART);
-        let (peers, traffic) = layout::top(rest, if has_chart { peer_rows } else { rest.height });
-        vec![(BLOCKS, blocks), (LIST, peers), (TRAFFIC, traffic)]
+
+        let wanted = table_rows(ctx.ui.peer_room.rows() + 1).max(layout::share(area.height, 50));
+        let has_chart = area.height >= MIN_BLOCKS + MIN_CHART;
+        let (middle, lag) = layout::top(area, if has_chart { wanted.min(area.height - MIN_CHART) } else { area.height });
+        let (blocks, sources) = layout::left(middle, layout::share(middle.width, 52));
+        // Without frames, a gap keeps the two apart.
+        let sources = layout::left(sources, u16::from(size != Size::Full)).1;
+        vec![(BLOCKS, blocks), (LIST, sources), (LAG, lag)]
     }
 
     fn draw_panel(&mut self, ctx: &mut RenderContext<'_>, area: Rect, panel: Panel) {
         let Some(node) = ctx.ui.selected_node() else { return };
         match panel {
             LIST if !ctx.ui.here().one_node => self.nodes.draw(ctx, area),
-            LIST => self.peers.draw_columns(ctx, area, node, downloads::peer_cells(node), downloads::stretch_window),
-            BLOCKS if is_syncing(node) && node.sync.target > node.height => downloads::map(ctx, area, node),
+            LIST => sources::draw(ctx, area, node, &mut self.peers),
+            BLOCKS if let Some(map) = Map::of(ctx, node) => {
+                let title = if catch_up::is_catching_up(node) { "Blocks" } else { "Last catch-up" };
+                let title = if ctx.ui.here().one_node { title.to_owned() } else { ctx.title_of(title, node) };
+                map.draw(ctx, area, &title, if ctx.theme.has_palette { "colored by who sent them" } else { "" });
+            }
             BLOCKS => self.blocks.draw(ctx, area, node),
-            _ => bandwidth::draw(ctx, area, Some(node)),
+            _ => lag::draw(ctx, area, node),
         }
     }
+}
+
+/// The first of the nodes that lack the most blocks, if any is behind.
+fn furthest_behind(snapshot: &Snapshot) -> Option<u32> {
+    let behind = snapshot.nodes.iter().filter(|node| is_behind(node) && node.adversary.is_none());
+    behind.min_by_key(|node| Reverse(node.missing_blocks())).map(|node| node.index)
 }
 
 /// How many nodes synchronize.
@@ -213,66 +214,16 @@ fn draw_summary(ctx: &mut RenderContext<'_>, area: Rect) {
     }
 }
 
-/// What a node does, since when, and its height.
-fn draw_state(ctx: &mut RenderContext<'_>, area: Rect, node: &model::Node) {
-    let (theme, snapshot, sync) = (ctx.theme, ctx.snapshot, &node.sync);
-    let (symbol, _, style) = ctx.node_state(node);
-    let elapsed = format!(" for {}", format::duration(snapshot.clock.elapsed.saturating_sub(sync.since)));
-    let (text, parts) = match ctx.condition(node) {
-        Condition::Syncing => {
-            let from = sync.from.as_ref().map(|from| format!(", headers from {from}"));
-            (phase_label(sync.phase).to_owned(), [elapsed, from.unwrap_or_default()])
-        }
-        _ if sync.history > 0 => {
-            let history = format!(", without the first {} blocks", format::exact(sync.history));
-            (describe_sync(snapshot, node), [history, String::new()])
-        }
-        _ => (describe_sync(snapshot, node), Default::default()),
-    };
+/// The name of a node and its state, with its place among the others.
+fn draw_state(ctx: &mut RenderContext<'_>, area: Rect, node: &Node) {
+    let theme = ctx.theme;
+    let (symbol, word, style) = ctx.node_state(node);
+    let text = if Size::of(ctx.buf.area) == Size::Tiny { describe_sync(ctx.snapshot, node) } else { word.to_owned() };
     let position = ctx.node_position(node);
+
     let mut writer = ctx.line(area);
-    writer.skip(1).put(&node.name, theme.title).skip(1).put(symbol, style).skip(1);
-    if writer.room() < text.len() {
-        writer.put(&node.synced_percent().map_or_else(|| "--".to_owned(), |percent| format!("{percent}%")), theme.title);
-        return;
-    }
-    writer.put(&text, theme.title);
-    for part in parts {
-        if writer.room() > width(&part) {
-            writer.put(&part, theme.text);
-        }
-    }
+    writer.skip(1).put(&node.name, theme.title).skip(1).put(symbol, style).skip(1).put(&text, theme.text);
     if writer.room() > position.len() + 2 {
         writer.end_at(position.len() + 1).put(&position, theme.label);
-    }
-}
-
-/// A bar with the percentage, followed by the height, the ETA and the rate as far as they fit; or why there is no progress.
-fn draw_progress(ctx: &mut RenderContext<'_>, area: Rect, node: &model::Node) {
-    let (theme, sync) = (ctx.theme, &node.sync);
-    if let Some(reason) = node.sync_failure().map(str::to_owned).or_else(|| explain_obstacle(ctx.snapshot, node)) {
-        ctx.line(area).skip(1).put(&reason, theme.warn);
-        return;
-    }
-    let Some(percent) = node.synced_percent() else { return };
-    let mut parts =
-        vec![format!("  {percent}%"), format!("  {} of {}", node.height, sync.target.max(node.height.saturating_add(node.lag)))];
-    if is_syncing(node) && sync.stalled_since.is_none() {
-        parts.push(sync.eta.map_or_else(|| "  no ETA yet".to_owned(), |eta| format!("  ETA {}", format::duration(eta))));
-        parts.extend(sync.speed().map(|speed| format!("  {} blocks/s", format::decimal(speed))));
-    }
-    let room = usize::from(area.width).saturating_sub(2);
-    let columns = |parts: &[String]| room.saturating_sub(parts.iter().map(String::len).sum());
-    while columns(&parts) < MIN_BAR && parts.pop().is_some() {}
-    let mut writer = ctx.line(area);
-    writer.skip(1).bar(
-        columns(&parts).min(MAX_BAR),
-        percent as f64,
-        100.0,
-        if is_syncing(node) { theme.busy } else { theme.ok },
-        theme.border,
-    );
-    for (position, part) in parts.iter().enumerate() {
-        writer.put(part, if position == 0 { theme.title } else { theme.text });
     }
 }

@@ -9,7 +9,7 @@ use super::limits::{CHECKPOINT_BYTES, CHECKPOINT_LINES, CHECKPOINT_NODES, CHECKP
 use super::reader::{Position, Reader};
 use crate::measure::SpeedMeter;
 use crate::state::limits::SPEEDS;
-use crate::state::model::{Abilities, ClockMode, Load, LogLevel, Recording, Snapshot, UserCommand};
+use crate::state::model::{Abilities, ClockMode, Load, LogLevel, Recording, RunSnapshot, Snapshot, UserCommand};
 use crate::state::{Record, RunEvent, RunState};
 use crate::values::{Speed, format_duration};
 use std::collections::BTreeMap;
@@ -210,6 +210,11 @@ impl Player {
     }
 
     pub fn snapshot(&mut self) -> Arc<Snapshot> {
+        self.run_snapshot().snapshot
+    }
+
+    /// The same with the facts that only a dashboard needs.
+    pub fn run_snapshot(&mut self) -> RunSnapshot {
         let recording = self.recording();
         let mode = match self.seeking_to {
             None if self.paused => ClockMode::Paused,
@@ -222,7 +227,7 @@ impl Player {
         (base.clock.mode, base.clock.speed_percent) = (mode, self.speed.percent());
         let recorded_notice = base.notice.clone();
         base.notice = self.notice.clone().or(base.notice.take());
-        let snapshot = self.playhead.run_state.snapshot(self.playhead.reader.run.start + self.at);
+        let snapshot = self.playhead.run_state.run_snapshot(self.playhead.reader.run.start + self.at);
         self.playhead.run_state.base.notice = recorded_notice;
         snapshot
     }

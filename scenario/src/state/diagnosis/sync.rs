@@ -1,6 +1,7 @@
 //! Whether a node is in sync, and why not.
 //!
-//! Only verified headers decide that. What peers merely claim, about their height or their clock, leads to a notice at most.
+//! Once a node has caught up with a peer, only verified headers decide that. What peers merely claim, about their height or their clock,
+//! then leads to a notice at most.
 
 use super::condition::own_condition;
 use super::readiness::is_alone;
@@ -151,8 +152,8 @@ pub(super) fn syncing(snapshot: &Snapshot, problems: &mut Vec<Problem>) {
             }
             SyncStatus::Downloading if node.state == NodeState::Syncing => {
                 let speed = match (node.sync.speed().map(format::decimal), node.sync.eta) {
-                    (Some(speed), Some(eta)) => format!("{speed}/s, ETA {}", format::duration(eta)),
-                    (Some(speed), None) => format!("{speed}/s, no ETA yet"),
+                    (Some(speed), Some(eta)) => format!("{speed}/s, {}", format::time_left(eta)),
+                    (Some(speed), None) => format!("{speed}/s"),
                     (None, _) => "speed not known yet".to_owned(),
                 };
                 let text = format!("{name} syncing{from}: {missing} missing, {speed}");

@@ -369,7 +369,7 @@ fn stalled_sync_is_a_warning() {
     };
     let found = problem(&snapshot);
     assert_eq!((found.kind, found.severity), (ProblemKind::Syncing, Severity::Notice));
-    assert_eq!(found.text, "n1 syncing from n2: 40 blocks missing, 12.0/s, ETA 4 s");
+    assert_eq!(found.text, "n1 syncing from n2: 40 blocks missing, 12.0/s, a few seconds left");
     snapshot.nodes[1].sync.stalled_since = Some(seconds(NOW - 15));
     let found = problem(&snapshot);
     assert_eq!((found.kind, found.severity), (ProblemKind::SyncStalled, Severity::Warning));

@@ -50,6 +50,9 @@ impl NodeTopics {
         if let Some(height) = self.chain.height() {
             self.connections.tick(now, height);
             self.sync.tick(now, branch_end.saturating_sub(height));
+            if self.lifecycle.is_running() {
+                self.sync.sample_lag(now, height, goal);
+            }
         }
         self.lifecycle.set_state(now, self.state(now, goal));
     }

@@ -138,8 +138,7 @@ fn synchronization_has_a_rate_and_an_eta() {
     assert_eq!((sync.phase, sync.validated, sync.target), (model::SyncPhase::Blocks, 400, 1_000));
     assert_eq!(sync.from.as_deref(), Some(":8009"));
     assert!((sync.blocks_per_second - 100.0).abs() < 1.0, "{}", sync.blocks_per_second);
-    let eta = sync.eta.unwrap().as_secs_f64();
-    assert!((eta - 6.0).abs() < 0.3, "{eta}");
+    assert_eq!(sync.eta, Some(Duration::from_secs(5)), "six seconds, rounded");
     assert_eq!(snapshot.nodes[0].lag, 600, "the height of its peers counts for a single node");
     assert_eq!(run.snapshot(12_000).nodes[0].sync.speed(), None, "the next block is overdue");
     assert_eq!(run.snapshot(60_000).nodes[0].sync.eta, None);

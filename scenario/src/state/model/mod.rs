@@ -31,7 +31,9 @@ mod recent_event;
 mod relay;
 mod reputation;
 mod run_command;
+mod run_snapshot;
 mod sequence;
+mod sync_details;
 mod sync_status;
 
 pub use crate::topology::Layout;
@@ -59,7 +61,9 @@ pub use rumormill_node::chain::{AccountId, ChainId, PaymentStatus, Rival, Transf
 pub use rumormill_node::link::LinkConditions;
 pub use rumormill_node::proto::{DialState, Direction, KindTraffic, Obstacle, ProtocolValue, Reachability, SyncPhase, Time};
 pub use run_command::{Misconduct, RunCommand};
+pub use run_snapshot::RunSnapshot;
 pub use sequence::{Delivery, Mark, NodeValues, Sequence, SequenceEntry, SequenceMessage, SequenceRow};
+pub use sync_details::{AwaitedBlock, FinishedCatchUp, Senders, SyncDetails};
 pub use sync_status::SyncStatus;
 
 /// The state of a run at one moment.
@@ -362,7 +366,7 @@ pub struct Sync {
     pub validated: u64,
     /// 0 if the speed is unknown; see [`Sync::speed`].
     pub blocks_per_second: f64,
-    /// Estimated time until the target is reached.
+    /// Estimated time until the target is reached, rounded to one or two digits.
     pub eta: Option<Duration>,
     /// Name of the peer that headers are downloaded from.
     pub from: Option<String>,

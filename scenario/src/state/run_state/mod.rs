@@ -10,7 +10,7 @@ use crate::limits::{MAX_PAYMENT, MAX_SAMPLE_PAYMENT};
 use crate::preset::Stage;
 use crate::state::diagnosis::diagnose;
 use crate::state::fold::{Fold, Novelty};
-use crate::state::model::{Clock, LogLevel, RunKind, Snapshot};
+use crate::state::model::{Clock, LogLevel, RunKind, RunSnapshot, Snapshot};
 use crate::state::records::{Incident, Record, RunInfo};
 use crate::state::topics::journal::Journal;
 use crate::state::topics::log::{LogEntry, is_users_payment};
@@ -19,6 +19,7 @@ use crate::state::wording::{self, Echoes, RecentEvents, Routine, Setting, feed, 
 use networks::Networks;
 use rumormill_node::proto::{Event, NodeEvent, Time};
 use serde_json::value::RawValue;
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -210,6 +211,19 @@ impl RunState {
         snapshot.problems = diagnose(&snapshot);
         self.fill_networks(&mut snapshot, now);
         Arc::new(snapshot)
+    }
+
+    /// The same with the facts that only a dashboard needs.
+    pub fn run_snapshot(&mut self, now: Time) -> RunSnapshot {
+        let snapshot = self.snapshot(now);
+
+        let mut sync_details = BTreeMap::new();
+        for node in snapshot.networks().flat_map(|network| &network.nodes).filter(|node| node.is_running()) {
+            if let Some(topics) = self.home_of(node.index).fold.nodes.get(&node.index) {
+                sync_details.insert(node.index, topics.sync.details(node));
+            }
+        }
+        RunSnapshot { snapshot, sync_details: Arc::new(sync_details) }
     }
 }
 

@@ -34,7 +34,7 @@ fn last_peers_are_in_sight_when_they_are_in_trouble() {
         run.disconnect(2_000, 0, count - 1, (count - 1).into());
         let mut app = showing(run.snapshot(3_000));
 
-        for view in ["2", "3", "5"] {
+        for view in ["2", "3"] {
             press(&mut app, view);
             press(&mut app, "g");
             let page = screen(&mut app, size);
@@ -216,7 +216,7 @@ fn sync_view_does_not_make_up_progress() {
     paused.lag = 50;
 
     let mut app = showing(Arc::new(snapshot));
-    press(&mut app, "5");
+    press(&mut app, "5a");
     let page = screen(&mut app, (130, 40));
     let row = |name: &str| page.lines().skip(1).find(|line| line.contains(name)).unwrap_or_else(|| panic!("{name} in\n{page}"));
     assert!(row(" node1 ").contains(" 0% "), "{page}");

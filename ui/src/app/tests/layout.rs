@@ -12,7 +12,7 @@ fn panels(app: &mut App) -> Vec<(ViewId, (u16, u16), Vec<Rect>)> {
     let mut panels = Vec::new();
     let views: Vec<_> = ViewId::ALL.iter().copied().filter(|view| view.applies_to(&app.ui.snapshot)).collect();
     for (view, screen) in views.into_iter().flat_map(|view| SCREENS.map(|screen| (view, screen))) {
-        press(app, &view.digit().to_string());
+        open_with_all_nodes(app, view);
         drawn(app, screen.0, screen.1);
         let areas = app.hits.iter().filter(|(_, hit)| matches!(hit, Hit::Panel(_)));
         panels.push((app.ui.view(), screen, areas.map(|(area, _)| *area).collect()));

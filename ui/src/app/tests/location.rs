@@ -62,7 +62,7 @@ fn link_ends_when_another_screen_selects_another_node() {
 
 #[test]
 fn escape_returns_to_a_detail_but_the_digit_opens_its_view() {
-    for (digit, keys) in [('4', "/block\n\n"), ('5', "\n"), ('6', "\n"), ('6', "ww\n")] {
+    for (digit, keys) in [('4', "/block\n\n"), ('5', "a\n"), ('6', "\n"), ('6', "ww\n")] {
         let detail = after(&format!("{digit}{keys}")).ui.screen().clone();
         assert!(detail.is_detail(), "{digit}{keys:?}");
         assert_eq!(after(&format!("{digit}{keys}8<")).ui.screen(), &detail);

@@ -76,6 +76,14 @@ fn press(app: &mut App, keys: &str) -> Option<UserCommand> {
     keys.chars().map(|character| press_code(app, code(character))).last().flatten()
 }
 
+/// Opens a view. Sync would otherwise show a single node whenever one is behind.
+fn open_with_all_nodes(app: &mut App, view: ViewId) {
+    press(app, &view.digit().to_string());
+    if view == ViewId::Sync && app.ui.snapshot.nodes.len() > 1 {
+        press(app, "a");
+    }
+}
+
 fn press_code(app: &mut App, code: KeyCode) -> Option<UserCommand> {
     app.handle(&Input::Key(Key { code, control: false }))
 }
@@ -98,6 +106,7 @@ mod properties;
 mod selection;
 mod single_node;
 mod stage;
+mod sync;
 mod watch;
 
 const SIZES: [(u16, u16); 4] = [(120, 36), (80, 24), (60, 15), (10, 3)];
@@ -146,8 +155,8 @@ fn views_match_snapshots() {
 fn details_match_snapshots() {
     let (running, downloading) = (snapshots::snapshot(snapshots::TICK), snapshots::downloading(snapshots::TICK));
     assert_pages("trace", &running, "4jjj\n");
-    assert_pages("sync_node", &downloading, "5g\n");
-    assert_pages("sync_headers", &downloading, "5gj\n");
+    assert_pages("sync_node", &downloading, "5ag\n");
+    assert_pages("sync_headers", &downloading, "5agj\n");
     let partitioned = snapshots::partitioned(snapshots::TICK);
     assert_pages("chain_node", &partitioned, "jjjjj6l");
     assert_pages("chain_block", &partitioned, "6jj\n");
@@ -158,10 +167,10 @@ fn details_match_snapshots() {
 #[test]
 fn sync_percentage_is_the_same_in_all_views() {
     let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, snapshots::downloading(snapshots::TICK));
-    app.ui.node = 3;
     let percent = format!(" {}% ", app.ui.snapshot.nodes[3].synced_percent().unwrap());
-    for keys in ["1", "5", "1", "5"] {
+    for keys in ["1", "5a", "\n"] {
         press(&mut app, keys);
+        app.ui.node = 3;
         let shown = page(&mut app);
         assert!(shown.contains(&percent), "{shown}");
     }
@@ -238,17 +247,15 @@ fn measured_speed_is_shown() {
 #[test]
 fn sync_page_of_a_node_returns_to_where_it_was_opened() {
     let mut app = app();
-    press(&mut app, "5");
+    press(&mut app, "5a");
     for open in [Action::Enter, Action::Right] {
         act(&mut app, open);
-        assert!(page(&mut app).contains("Peers of n0"));
+        assert!(page(&mut app).contains("Sources"));
         act(&mut app, Action::Back);
         assert!(page(&mut app).contains("Synchronization"));
     }
     press(&mut app, "25");
-    assert!(page(&mut app).contains("Synchronization"), "it shows all nodes");
-    act(&mut app, Action::Right);
-    assert!(page(&mut app).contains("Peers of n0"));
+    assert!(page(&mut app).contains("Sources"));
     press(&mut app, "a");
     assert!(page(&mut app).contains("Synchronization"));
 }

@@ -66,7 +66,7 @@ proptest! {
         let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, snapshot);
         for view in ViewId::ALL {
             let pages = [&mut usual, &mut app].map(|app| {
-                press(app, &view.digit().to_string());
+                open_with_all_nodes(app, *view);
                 drawn(app, 120, 36)
             });
             prop_assert_eq!(borders(&pages[0]), borders(&pages[1]), "{}", text(&pages[1]));

@@ -78,7 +78,7 @@ pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, node: &Node) {
     let progress = Progress::of(node);
     let total = format::exact(progress.whole);
     let rate = node.sync.speed().map(|speed| format!("{} blocks/s", format::decimal(speed)));
-    let note = ctx.join([rate, node.sync.eta.map(|eta| format!("{} left", format::duration(eta)))]);
+    let note = ctx.join([rate, node.sync.eta.map(format::time_left)]);
     let inside = frame(ctx, area, &format!("Chain of {}", node.name), &note);
     spot_cells(ctx, ctx.last_frame.title, &Subject::Node(node.index));
     if !node.is_running() {

@@ -48,7 +48,7 @@ impl RunState {
         self.home_of(node).fold.set_name(node, &name);
     }
 
-    fn home_of(&mut self, node: u32) -> &mut Self {
+    pub(super) fn home_of(&mut self, node: u32) -> &mut Self {
         match self.networks.homes.get(&node) {
             Some(&position) => &mut self.networks.others[position],
             None => self,

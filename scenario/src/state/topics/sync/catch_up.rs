@@ -1,8 +1,13 @@
 //! One synchronization, from the first request until the node has the whole chain. It continues after a time without peers.
 
+use crate::state::limits::{HEADER_SOURCES, PENDING_REQUESTS};
+use crate::state::model::{AwaitedBlock, Node, Senders, SyncDetails};
 use crate::state::topics::bounded::increase;
 use crate::state::topics::time::RunTime;
+use rumormill_node::proto::ConnectionId;
 use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
+use std::sync::Arc;
 use std::time::Duration;
 
 #[derive(Clone, Serialize, Deserialize)]
@@ -15,16 +20,70 @@ pub(super) struct CatchUp {
     earlier: Duration,
     /// When it began or went on, or when anything last arrived for it.
     last_progress: RunTime,
+    /// The histories of earlier releases have none.
+    #[serde(default)]
+    sources: Sources,
+}
+
+/// Who was asked for what, and who has sent it.
+#[derive(Clone, Default, Serialize, Deserialize)]
+struct Sources {
+    headers_from: Vec<String>,
+    headers_took: Option<Duration>,
+    senders: Arc<Senders>,
+    /// The latest request for each height whose block hasn't arrived.
+    requests: BTreeMap<u64, (ConnectionId, RunTime)>,
 }
 
 impl CatchUp {
-    pub(super) const fn new(at: RunTime) -> Self {
-        Self { received: 0, mined: 0, earlier: Duration::ZERO, last_progress: at }
+    pub(super) fn new(at: RunTime, height: u64) -> Self {
+        let sources = Sources { senders: Arc::new(Senders::above(height)), ..Sources::default() };
+        Self { received: 0, mined: 0, earlier: Duration::ZERO, last_progress: at, sources }
     }
 
-    pub(super) const fn count_received(&mut self, at: RunTime) {
+    pub(super) fn note_headers(&mut self, from: &str) {
+        let names = &mut self.sources.headers_from;
+        if names.len() < HEADER_SOURCES && !names.iter().any(|name| name == from) {
+            names.push(from.to_owned());
+        }
+    }
+
+    pub(super) fn note_last_headers(&mut self, after: Duration) {
+        self.sources.headers_took.get_or_insert(after);
+    }
+
+    pub(super) fn note_request(&mut self, at: RunTime, height: u64, connection: ConnectionId) {
+        let requests = &mut self.sources.requests;
+        requests.insert(height, (connection, at));
+        if requests.len() > PENDING_REQUESTS {
+            requests.pop_first();
+        }
+    }
+
+    pub(super) fn count_received(&mut self, at: RunTime, height: u64, from: &str) {
         increase(&mut self.received, 1);
+        self.sources.requests.remove(&height);
+        Arc::make_mut(&mut self.sources.senders).add(height, from);
         self.advance(at);
+    }
+
+    pub(super) fn senders(&self) -> Arc<Senders> {
+        Arc::clone(&self.sources.senders)
+    }
+
+    pub(super) fn details(&self, node: &Node) -> SyncDetails {
+        let Sources { headers_from, headers_took, requests, .. } = &self.sources;
+        let height = node.height.saturating_add(1);
+        let awaited = requests.get(&height).and_then(|(connection, at)| {
+            Some(AwaitedBlock { height, from: node.peer(connection.0)?.name.clone(), requested_at: at.output() })
+        });
+        SyncDetails {
+            headers_from: headers_from.clone(),
+            headers_took: *headers_took,
+            senders: self.senders(),
+            awaited,
+            ..SyncDetails::default()
+        }
     }
 
     pub(super) const fn count_mined(&mut self) {

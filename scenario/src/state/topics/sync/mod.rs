@@ -1,19 +1,21 @@
 //! How far a node has synchronized, what it downloads from whom, and whether it lags behind the others.
 
 mod catch_up;
+mod past;
 mod progress;
 
 pub(crate) use progress::Progress;
 
 use crate::state::limits::{DOWNLOAD_RANGES, HISTORY_BLOCKS, LAG_BLOCKS, LAG_GRACE, STALLED};
-use crate::state::model::{self, BlockRange, DownloadState, Node, NodeState, Obstacle, SyncPhase};
+use crate::state::model::{self, BlockRange, DownloadState, Node, NodeState, Obstacle, SyncDetails, SyncPhase};
 use crate::state::topics::bounded::{increase, saturating_u32};
 use crate::state::topics::condition::Condition;
 use crate::state::topics::context::Context;
 use crate::state::topics::peers::Connections;
 use crate::state::topics::time::RunTime;
 use catch_up::CatchUp;
-use rumormill_node::proto::{ConnectionId, Event};
+use past::{Finished, Past};
+use rumormill_node::proto::{ConnectionId, Event, Requested};
 use rumormill_node::shared_sort::SharedSort;
 use rumormill_node::small_map::SmallMap;
 use serde::{Deserialize, Serialize};
@@ -42,6 +44,9 @@ pub(crate) struct SyncState {
     downloads: SmallMap<ConnectionId, Download>,
     /// Since when the node has been at least [`LAG_BLOCKS`] behind.
     behind_since: Option<RunTime>,
+    /// The histories of earlier releases have none.
+    #[serde(default)]
+    past: Past,
 }
 
 /// The blocks from one connection.
@@ -66,7 +71,11 @@ impl SyncState {
             Event::Sync { phase, height, headers, target, downloaded, from, state, history } => {
                 self.was_complete =
                     *phase == SyncPhase::Synced || is_searching(*phase) && (self.was_complete || condition.is_first());
+                if *phase == SyncPhase::Synced {
+                    self.finish(at, *height);
+                }
                 self.enter(at, *phase, *height);
+                self.follow_headers(at, *headers, *target);
                 // A block that the node validates has counted when it arrived, unless the node has mined it.
                 let has_new_headers = *headers > self.headers && *phase != SyncPhase::Validating;
                 if has_new_headers || *state > self.state {
@@ -90,7 +99,13 @@ impl SyncState {
                     download.window = saturating_u32(peer.window);
                 }
             }
-            Event::BlockReceived { connection, .. } if connections.get(*connection).is_some() => {
+            Event::RequestSent { connection, request: Requested::Block(height) } if let Some(catch_up) = &mut self.catch_up => {
+                catch_up.note_request(at, *height, *connection);
+            }
+            Event::BlockReceived { connection, height, .. } if let Some(open) = connections.get(*connection) => {
+                if let Some(catch_up) = &mut self.catch_up {
+                    catch_up.count_received(at, *height, open.name());
+                }
                 self.count_block(at, *connection);
             }
             Event::BlockMined { .. } if let Some(catch_up) = &mut self.catch_up => catch_up.count_mined(),
@@ -122,13 +137,13 @@ impl SyncState {
         let previous = std::mem::replace(&mut self.phase, phase);
         match (is_step(previous), is_step(phase)) {
             (false, true) if self.catch_up.is_none() => {
-                self.catch_up = Some(CatchUp::new(at));
+                self.catch_up = Some(CatchUp::new(at, height));
                 self.start = height;
             }
             (false, true) => self.advance(at),
             (true, false) if let Some(catch_up) = &mut self.catch_up => catch_up.interrupt(at.since(self.since)),
             // A history of version 1 has none.
-            (true, true) if self.catch_up.is_none() => self.catch_up = Some(CatchUp::new(at)),
+            (true, true) if self.catch_up.is_none() => self.catch_up = Some(CatchUp::new(at, self.start)),
             _ => {}
         }
         // The steps of a synchronization are timed as one.
@@ -161,6 +176,28 @@ impl SyncState {
         }
     }
 
+    /// The node is about to be in sync. A few blocks are part of following the chain, and don't replace the last catch-up.
+    fn finish(&mut self, at: RunTime, height: u64) {
+        if let Some((blocks, took)) = self.download(at).filter(|(blocks, _)| *blocks > HISTORY_BLOCKS)
+            && let Some(catch_up) = &self.catch_up
+        {
+            let senders = catch_up.senders();
+            self.past.last = Some(Finished { heights: (self.start, height), blocks, took, ended_at: at, senders });
+        }
+    }
+
+    /// The node reports its best header. If that is far above the last one, it is from the peer that was asked.
+    fn follow_headers(&mut self, at: RunTime, headers: u64, target: u64) {
+        let Some((_, time)) = self.download(at) else { return };
+        let Some(catch_up) = &mut self.catch_up else { return };
+        if let Some(from) = self.from.as_deref().filter(|_| is_history(self.headers, headers)) {
+            catch_up.note_headers(from);
+        }
+        if headers > self.start && !is_history(headers, target) && !is_searching(self.phase) {
+            catch_up.note_last_headers(time);
+        }
+    }
+
     fn advance(&mut self, at: RunTime) {
         if let Some(catch_up) = &mut self.catch_up {
             catch_up.advance(at);
@@ -182,10 +219,6 @@ impl SyncState {
     }
 
     fn count_block(&mut self, at: RunTime, connection: ConnectionId) {
-        if let Some(catch_up) = &mut self.catch_up {
-            catch_up.count_received(at);
-        }
-
         let Download { received, progress, .. } = self.downloads.get_or_default(connection);
         increase(received, 1);
         if is_downloading(self.phase) {
@@ -200,6 +233,18 @@ impl SyncState {
         } else {
             self.behind_since.get_or_insert(now);
         }
+    }
+
+    /// The node's tip is at `height`, and should be at `goal`.
+    pub(crate) fn sample_lag(&mut self, now: RunTime, height: u64, goal: u64) {
+        self.past.sample_lag(now, goal.max(self.target).saturating_sub(height));
+    }
+
+    /// `node` is complete.
+    pub(crate) fn details(&self, node: &Node) -> SyncDetails {
+        let mut details = self.catch_up.as_ref().map(|catch_up| catch_up.details(node)).unwrap_or_default();
+        self.past.fill(&mut details);
+        details
     }
 
     pub(crate) fn stop(&mut self) {

@@ -2,9 +2,14 @@
 //!
 //! Blocks arrive in batches, which can be seconds apart if the bandwidth is limited. So only a rise of the count is a reading, and the
 //! speed is measured from one rise to the next. It is unknown before the second rise, and once the next one is overdue.
+//!
+//! The time left would swing with that speed. It goes by a longer average instead, and follows even that only once it has clearly changed.
 
-use crate::state::limits::{SYNC_SAMPLE, SYNC_SMOOTHING, SYNC_STALL, SYNC_STALL_BLOCKS, SYNC_STALL_PAUSES};
+use crate::state::limits::{
+    ESTIMATE_SMOOTHING, ESTIMATE_TOLERANCE, SYNC_SAMPLE, SYNC_SMOOTHING, SYNC_STALL, SYNC_STALL_BLOCKS, SYNC_STALL_PAUSES,
+};
 use crate::state::topics::time::RunTime;
+use crate::values::format;
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
@@ -20,11 +25,21 @@ pub(crate) struct Progress {
     rate: Option<f64>,
     /// How long the last reading was waited for; `None` before the first.
     pause: Option<Duration>,
+    /// `None` before the second reading, and in the histories of earlier releases.
+    pace: Option<Pace>,
+}
+
+/// Blocks per second in the long run.
+#[derive(Clone, Copy, Serialize, Deserialize)]
+struct Pace {
+    average: f64,
+    /// The average when it last changed clearly.
+    held: f64,
 }
 
 impl Progress {
     pub(crate) fn new(at: RunTime, height: u64) -> Self {
-        Self { began: at, last: (at, height), latest: None, rate: None, pause: None }
+        Self { began: at, last: (at, height), latest: None, rate: None, pause: None, pace: None }
     }
 
     pub(crate) fn update(&mut self, at: RunTime, height: u64) {
@@ -42,16 +57,25 @@ impl Progress {
         }
 
         let measured = height.saturating_sub(last_height) as f64 / interval.as_secs_f64();
-        // At the start, smooths over the elapsed time only. Otherwise the first measurement would dominate.
-        let smoothing = SYNC_SMOOTHING.min(at.since(self.began));
-        let weight = (-interval.as_secs_f64() / smoothing.as_secs_f64()).exp();
-        self.rate = Some(self.rate.map_or(measured, |rate| rate * weight + measured * (1.0 - weight)));
+        let elapsed = at.since(self.began);
+        let smooth = |earlier: Option<f64>, smoothing: Duration| {
+            // At the start, smooths over the elapsed time only. Otherwise the first measurement would dominate.
+            let weight = (-interval.as_secs_f64() / smoothing.min(elapsed).as_secs_f64()).exp();
+            earlier.map_or(measured, |earlier| earlier * weight + measured * (1.0 - weight))
+        };
+        self.rate = Some(smooth(self.rate, SYNC_SMOOTHING));
+
+        let average = smooth(self.pace.map(|pace| pace.average), ESTIMATE_SMOOTHING);
+        let is_close = |held: &f64| (held / ESTIMATE_TOLERANCE..=held * ESTIMATE_TOLERANCE).contains(&average);
+        let held = self.pace.map(|pace| pace.held).filter(is_close).unwrap_or(average);
+        self.pace = Some(Pace { average, held });
     }
 
     /// The next reading counts as the first.
     pub(super) const fn forget_rate(&mut self) {
         self.rate = None;
         self.pause = None;
+        self.pace = None;
     }
 
     /// Blocks per second, unless the next block is so late that the rate says nothing about the rest.
@@ -66,6 +90,45 @@ impl Progress {
     /// Estimated time for the missing blocks; `None` without a rate, and at less than a block in 20 seconds.
     pub(crate) fn eta(&self, now: RunTime, missing: u64) -> Option<Duration> {
         let rate = self.rate(now).filter(|rate| *rate >= 0.05)?;
-        Duration::try_from_secs_f64(missing as f64 / rate).ok()
+        let pace = self.pace.map_or(rate, |pace| pace.held);
+        Duration::try_from_secs_f64(missing as f64 / pace).ok().map(format::round_estimate)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn at(second: u64) -> RunTime {
+        RunTime::new(Duration::from_secs(second))
+    }
+
+    /// The seconds left after each second of a download of 20,000 blocks.
+    fn estimates(blocks_in: impl Fn(u64) -> u64) -> Vec<u64> {
+        let (mut progress, mut height) = (Progress::new(at(0), 0), 0);
+        let mut estimates = Vec::new();
+        for second in 1.. {
+            height += blocks_in(second);
+            if height >= 20_000 {
+                break;
+            }
+            progress.update(at(second), height);
+            estimates.extend(progress.eta(at(second), 20_000 - height).map(|left| left.as_secs()));
+        }
+        estimates
+    }
+
+    #[test]
+    fn time_left_does_not_swing_with_the_speed() {
+        let estimates = estimates(|second| if second % 10 < 5 { 60 } else { 140 });
+        assert!(estimates[20..].is_sorted_by(|earlier, later| earlier >= later), "{estimates:?}");
+        assert!((80..=120).contains(&estimates[100]), "{estimates:?}");
+    }
+
+    #[test]
+    fn time_left_follows_a_lasting_change() {
+        let estimates = estimates(|second| if second < 50 { 200 } else { 20 });
+        // After 250 s, 6,000 blocks are missing.
+        assert!((240..=360).contains(&estimates[248]), "{estimates:?}");
     }
 }

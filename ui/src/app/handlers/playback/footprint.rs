@@ -3,7 +3,7 @@
 //! Snapshots share the rows that haven't changed, so a snapshot only costs what the previous kept one doesn't have. The estimate covers
 //! the lists that grow with the nodes, their peers and their traffic.
 
-use rumormill_scenario::state::model::{ChainBlock, Node, Peer, RecentEvent, Relay, Reorg, Snapshot};
+use rumormill_scenario::state::model::{ChainBlock, Node, Peer, RecentEvent, Relay, Reorg, RunSnapshot, Snapshot};
 use std::collections::HashSet;
 use std::sync::Arc;
 
@@ -25,9 +25,13 @@ pub(super) struct Scale {
 
 impl Scale {
     /// The bytes that a snapshot adds to the one that was weighed before, which must still exist.
-    pub(super) fn weigh(&mut self, snapshot: &Snapshot) -> usize {
+    pub(super) fn weigh(&mut self, snapshot: &RunSnapshot) -> usize {
         for network in snapshot.networks() {
             self.network(network);
+        }
+        for details in snapshot.sync_details.values() {
+            self.bytes += size_of_val(details);
+            self.list(&details.lag, 0);
         }
         self.earlier = std::mem::take(&mut self.current);
         std::mem::take(&mut self.bytes)
@@ -211,6 +215,7 @@ mod tests {
         let first = Snapshot { logs: vec![line(), line()], ..Snapshot::default() };
         let second = Snapshot { logs: vec![Arc::clone(&first.logs[1]), line()], ..Snapshot::default() };
 
+        let [first, second] = [first, second].map(|snapshot| RunSnapshot::from(Arc::new(snapshot)));
         let mut scale = Scale::default();
         assert_eq!([&first, &second, &second].map(|snapshot| scale.weigh(snapshot) / 100_000), [2, 1, 0]);
     }

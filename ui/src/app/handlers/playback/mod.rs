@@ -22,9 +22,8 @@ use crate::state::pacing::{Approach, Pacing};
 use crate::state::spread::Spread;
 use moments::Moments;
 use requests::Requests;
-use rumormill_scenario::state::model::{ClockMode, Snapshot, UserCommand};
+use rumormill_scenario::state::model::{ClockMode, RunSnapshot, Snapshot, UserCommand};
 use slides::{Autoplay, Slides};
-use std::sync::Arc;
 use std::time::Duration;
 
 #[derive(Default)]
@@ -33,7 +32,7 @@ pub(crate) struct Playback {
     moments: Moments,
     is_frozen: bool,
     /// The snapshot to show when the screen is unfrozen.
-    pending: Option<Arc<Snapshot>>,
+    pending: Option<RunSnapshot>,
     autoplay: Option<Autoplay>,
     requests: Requests,
     /// The slide from which the presenter has gone on, and how, until the next one is there.
@@ -46,7 +45,7 @@ impl Playback {
     }
 
     /// Keeps the latest snapshot. Returns the one to show now, unless the screen stands still.
-    pub(crate) fn receive(&mut self, latest: Arc<Snapshot>) -> Option<Arc<Snapshot>> {
+    pub(crate) fn receive(&mut self, latest: RunSnapshot) -> Option<RunSnapshot> {
         self.leaving.take_if(|(slide, _)| *slide != latest.slide);
         self.slides.add(&latest);
         let due = self.moments.add(latest);
@@ -66,7 +65,7 @@ impl Playback {
     }
 
     /// Returns the snapshot to show then; `None` if the present is shown already.
-    pub(crate) fn return_to_present(&mut self) -> Option<Arc<Snapshot>> {
+    pub(crate) fn return_to_present(&mut self) -> Option<RunSnapshot> {
         self.is_frozen = false;
         let pending = self.pending.take();
         let latest = self.moments.end();
@@ -162,7 +161,7 @@ impl Playback {
         }
     }
 
-    fn show_slide(&mut self, slide: Arc<Snapshot>, ui: &mut UiState) -> Outcome {
+    fn show_slide(&mut self, slide: RunSnapshot, ui: &mut UiState) -> Outcome {
         self.is_frozen = false;
         self.pending = None;
         self.moments.end();

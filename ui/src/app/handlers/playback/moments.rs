@@ -1,9 +1,8 @@
 //! The last moments of a live run, to which the user can rewind.
 
 use super::footprint::Scale;
-use rumormill_scenario::state::model::{ClockMode, Snapshot};
+use rumormill_scenario::state::model::{ClockMode, RunSnapshot};
 use std::collections::VecDeque;
-use std::sync::Arc;
 use std::time::Duration;
 
 /// Bytes of all snapshots that are kept: a minute of twelve busy nodes, with a frame every few seconds.
@@ -19,7 +18,7 @@ struct Kept {
     number: usize,
     /// What it adds to the one before.
     bytes: usize,
-    snapshot: Arc<Snapshot>,
+    snapshot: RunSnapshot,
 }
 
 /// The last minute of a run, within [`BUDGET`]. The larger the snapshots, the fewer frames the past has, down to one for each step.
@@ -29,7 +28,7 @@ pub(super) struct Moments {
     /// Oldest first.
     kept: VecDeque<Kept>,
     scale: Scale,
-    latest: Option<Arc<Snapshot>>,
+    latest: Option<RunSnapshot>,
     /// The number of the latest one.
     count: usize,
     /// How many snapshots the shown one is behind the latest.
@@ -38,13 +37,13 @@ pub(super) struct Moments {
 
 impl Moments {
     /// Keeps a snapshot. Returns the one to show.
-    pub(super) fn add(&mut self, snapshot: Arc<Snapshot>) -> Arc<Snapshot> {
+    pub(super) fn add(&mut self, snapshot: RunSnapshot) -> RunSnapshot {
         if snapshot.recording.is_some() {
             // A recording can be played from any moment.
             return snapshot;
         }
         let is_paused = snapshot.clock.mode == ClockMode::Paused;
-        let previous = self.latest.replace(Arc::clone(&snapshot));
+        let previous = self.latest.replace(snapshot.clone());
         if is_paused && previous.is_some_and(|previous| previous.clock.elapsed == snapshot.clock.elapsed) {
             // A long pause would push out everything that has happened.
             return self.shown().cloned().unwrap_or(snapshot);
@@ -53,7 +52,7 @@ impl Moments {
 
         if self.is_next_due() {
             let bytes = self.scale.weigh(&snapshot);
-            self.kept.push_back(Kept { number: self.count, bytes, snapshot: Arc::clone(&snapshot) });
+            self.kept.push_back(Kept { number: self.count, bytes, snapshot: snapshot.clone() });
         }
         while self.reach() >= SPAN || (self.bytes() > BUDGET && self.kept.len() > MIN_SNAPSHOTS) {
             self.kept.pop_front();
@@ -79,7 +78,7 @@ impl Moments {
         self.kept.front().map_or(0, |oldest| self.count - oldest.number)
     }
 
-    fn shown(&self) -> Option<&Arc<Snapshot>> {
+    fn shown(&self) -> Option<&RunSnapshot> {
         if self.behind == 0 {
             return self.latest.as_ref();
         }
@@ -87,7 +86,7 @@ impl Moments {
     }
 
     /// Goes back or towards the present. Returns what to show then; `None` if it cannot go further.
-    pub(super) fn step(&mut self, back: bool) -> Option<Arc<Snapshot>> {
+    pub(super) fn step(&mut self, back: bool) -> Option<RunSnapshot> {
         let behind = if back { (self.behind + STEP).min(self.reach()) } else { self.behind.saturating_sub(STEP) };
         if behind == self.behind {
             return None;
@@ -97,7 +96,7 @@ impl Moments {
     }
 
     /// Returns to the present, with what to show then; `None` if it is shown already.
-    pub(super) fn end(&mut self) -> Option<Arc<Snapshot>> {
+    pub(super) fn end(&mut self) -> Option<RunSnapshot> {
         if std::mem::take(&mut self.behind) > 0 { self.latest.clone() } else { None }
     }
 
@@ -111,11 +110,13 @@ impl Moments {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use rumormill_scenario::state::model::Snapshot;
     use rumormill_scenario::state::model::{Clock, LogLine};
+    use std::sync::Arc;
 
-    fn snapshot_at(seconds: u64) -> Arc<Snapshot> {
+    fn snapshot_at(seconds: u64) -> RunSnapshot {
         let clock = Clock { elapsed: Duration::from_secs(seconds), ..Clock::default() };
-        Arc::new(Snapshot { generation: seconds, clock, ..Snapshot::default() })
+        Arc::new(Snapshot { generation: seconds, clock, ..Snapshot::default() }).into()
     }
 
     #[test]
@@ -141,7 +142,7 @@ mod tests {
             let line = Arc::new(LogLine { text: String::with_capacity(bytes), ..LogLine::default() });
             lines.push(Arc::downgrade(&line));
             let snapshot = Snapshot { logs: vec![line], ..Snapshot::clone(&snapshot_at(now)) };
-            assert_eq!(moments.add(Arc::new(snapshot)).generation, now);
+            assert_eq!(moments.add(Arc::new(snapshot).into()).generation, now);
         }
 
         let earlier = lines[..999].iter().filter(|line| line.strong_count() > 0).count();
@@ -173,7 +174,7 @@ mod tests {
         let mut paused = Snapshot::clone(&snapshot_at(100));
         paused.clock.mode = ClockMode::Paused;
         for _ in 0..=SPAN {
-            moments.add(Arc::new(paused.clone()));
+            moments.add(Arc::new(paused.clone()).into());
         }
         assert_eq!(moments.step(true).unwrap().generation, 80);
     }

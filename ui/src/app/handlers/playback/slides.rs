@@ -1,8 +1,7 @@
 //! Presents a story like a slide deck: the next note, earlier ones with their pictures, and autoplay.
 
-use rumormill_scenario::state::model::Snapshot;
+use rumormill_scenario::state::model::{RunSnapshot, Snapshot};
 use std::collections::BTreeMap;
-use std::sync::Arc;
 use std::time::Duration;
 
 /// Notes that repeat have no end, so only the latest are kept. All steps are.
@@ -15,26 +14,26 @@ const WORD: Duration = Duration::from_millis(300);
 #[derive(Default)]
 pub(super) struct Slides {
     /// The run at each note, by the number of its slide.
-    kept: BTreeMap<u32, Arc<Snapshot>>,
-    present: Arc<Snapshot>,
+    kept: BTreeMap<u32, RunSnapshot>,
+    present: RunSnapshot,
     /// The earlier slide that is shown in place of the present.
     shown: Option<u32>,
 }
 
 impl Slides {
-    pub(super) fn add(&mut self, snapshot: &Arc<Snapshot>) {
+    pub(super) fn add(&mut self, snapshot: &RunSnapshot) {
         if snapshot.slide == 0 || snapshot.recording.is_some() {
-            self.present = Arc::clone(snapshot);
+            self.present = snapshot.clone();
             return;
         }
 
         // The first snapshot may be from just before the pause. Later ones may have a fault that the note knows nothing about.
-        let is_better = |kept: &Arc<Snapshot>| snapshot.waits_for_reader() && snapshot.faults == kept.faults;
+        let is_better = |kept: &RunSnapshot| snapshot.waits_for_reader() && snapshot.faults == kept.faults;
         if self.kept.get(&snapshot.slide).is_none_or(is_better) {
-            self.kept.insert(snapshot.slide, Arc::clone(snapshot));
+            self.kept.insert(snapshot.slide, snapshot.clone());
             self.drop_old_repeats();
         }
-        self.present = Arc::clone(snapshot);
+        self.present = snapshot.clone();
     }
 
     fn drop_old_repeats(&mut self) {
@@ -52,23 +51,23 @@ impl Slides {
     }
 
     /// The slide before what is shown; `None` at the first one.
-    pub(super) fn back(&mut self) -> Option<Arc<Snapshot>> {
+    pub(super) fn back(&mut self) -> Option<RunSnapshot> {
         let (slide, snapshot) = self.kept.range(..self.shown.unwrap_or(position(&self.present))).next_back()?;
         self.shown = Some(*slide);
-        Some(Arc::clone(snapshot))
+        Some(snapshot.clone())
     }
 
     /// The slide after the earlier one that is shown, or else the present.
-    pub(super) fn forward(&mut self) -> Arc<Snapshot> {
+    pub(super) fn forward(&mut self) -> RunSnapshot {
         let after = self.shown.map_or(u32::MAX, |slide| slide + 1);
         let next = self.kept.range(after..).next().filter(|(slide, _)| **slide < position(&self.present));
         self.shown = next.map(|(slide, _)| *slide);
-        Arc::clone(next.map_or(&self.present, |(_, snapshot)| snapshot))
+        next.map_or(&self.present, |(_, snapshot)| snapshot).clone()
     }
 
     /// Returns to the present, with what to show then; `None` if it is shown already.
-    pub(super) fn end(&mut self) -> Option<Arc<Snapshot>> {
-        self.shown.take().map(|_| Arc::clone(&self.present))
+    pub(super) fn end(&mut self) -> Option<RunSnapshot> {
+        self.shown.take().map(|_| self.present.clone())
     }
 }
 

@@ -1,0 +1,30 @@
+//! A snapshot with the facts that it can't gain.
+
+use super::{Snapshot, SyncDetails};
+use std::collections::BTreeMap;
+use std::ops::Deref;
+use std::sync::Arc;
+
+/// Everything that the dashboard draws. It dereferences to the [`Snapshot`], and is cheap to clone.
+#[derive(Clone, Debug, Default, PartialEq)]
+#[non_exhaustive]
+pub struct RunSnapshot {
+    pub snapshot: Arc<Snapshot>,
+    /// By the index of each running node, in all networks.
+    pub sync_details: Arc<BTreeMap<u32, SyncDetails>>,
+}
+
+impl Deref for RunSnapshot {
+    type Target = Snapshot;
+
+    fn deref(&self) -> &Snapshot {
+        &self.snapshot
+    }
+}
+
+/// Without the further facts.
+impl From<Arc<Snapshot>> for RunSnapshot {
+    fn from(snapshot: Arc<Snapshot>) -> Self {
+        Self { snapshot, sync_details: Arc::default() }
+    }
+}

@@ -1,0 +1,153 @@
+//! How a node catches up: who sends what, what it waits for, and how its lag has changed.
+
+use serde::{Deserialize, Serialize};
+use std::sync::Arc;
+use std::time::Duration;
+
+/// What [`Sync`](super::Sync) doesn't say about a node's synchronization.
+#[derive(Clone, Debug, Default, PartialEq)]
+#[non_exhaustive]
+pub struct SyncDetails {
+    /// The peers that have sent headers in the current catch-up.
+    pub headers_from: Vec<String>,
+    /// How long it took until the node had all of them.
+    pub headers_took: Option<Duration>,
+    /// Who has sent its blocks.
+    pub senders: Arc<Senders>,
+    pub awaited: Option<AwaitedBlock>,
+    /// The latest catch-up of more than a few blocks.
+    pub last: Option<FinishedCatchUp>,
+    /// How many blocks the node has lacked from each time on, oldest first. A single block counts as none, because it may be on its way.
+    pub lag: Vec<(Duration, u64)>,
+}
+
+impl SyncDetails {
+    /// The highest lag between two times; `None` if they are before the first known one.
+    pub fn highest_lag(&self, from: Duration, until: Duration) -> Option<u64> {
+        let first = self.lag.partition_point(|(at, _)| *at <= from).saturating_sub(1);
+        self.lag[first..].iter().take_while(|(at, _)| *at <= until).map(|(_, lag)| *lag).max()
+    }
+}
+
+/// The block that is validated next, which the node has requested.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct AwaitedBlock {
+    pub height: u64,
+    /// The name of the peer.
+    pub from: String,
+    pub requested_at: Duration,
+}
+
+/// A download that has reached the tip.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct FinishedCatchUp {
+    /// The node's height before and after it.
+    pub heights: (u64, u64),
+    /// The blocks that peers have sent.
+    pub blocks: u64,
+    pub took: Duration,
+    pub ended_at: Duration,
+    pub senders: Arc<Senders>,
+}
+
+/// Cells of [`Senders`]: about as many as a large screen has symbols for.
+const CELLS: u64 = 1_024;
+/// Peers that it tells apart. A cell has a byte.
+const NAMES: usize = u8::MAX as usize;
+
+/// Who has sent the blocks of a download. It takes the same room for any number of them: neighbors share a cell, which has the sender of
+/// one of them.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Senders {
+    /// The height of the first block.
+    first: u64,
+    /// Each cell has 2 to this power blocks.
+    shift: u32,
+    /// Positions in `names`, counted from one. Zero until a block of the cell has arrived.
+    cells: Vec<u8>,
+    names: Vec<String>,
+}
+
+impl Senders {
+    /// For the blocks above a height.
+    pub(crate) fn above(height: u64) -> Self {
+        Self { first: height.saturating_add(1), ..Self::default() }
+    }
+
+    pub(crate) fn add(&mut self, height: u64, name: &str) {
+        let Some(offset) = height.checked_sub(self.first) else { return };
+        let Some(number) = self.number_of(name) else { return };
+        while self.cell(offset) >= CELLS {
+            self.shift += 1;
+            self.cells = self.cells.chunks(2).map(|pair| pair.iter().copied().find(|number| *number > 0).unwrap_or(0)).collect();
+        }
+
+        let cell = self.cell(offset) as usize;
+        if self.cells.len() <= cell {
+            self.cells.resize(cell + 1, 0);
+        }
+        if self.cells[cell] == 0 {
+            self.cells[cell] = number;
+        }
+    }
+
+    /// The name of a peer that has sent this block, or in a long download one next to it.
+    pub fn of(&self, height: u64) -> Option<&str> {
+        let cell = usize::try_from(self.cell(height.checked_sub(self.first)?)).ok()?;
+        let position = usize::from(*self.cells.get(cell)?).checked_sub(1)?;
+        self.names.get(position).map(String::as_str)
+    }
+
+    fn cell(&self, offset: u64) -> u64 {
+        offset.checked_shr(self.shift).unwrap_or(0)
+    }
+
+    fn number_of(&mut self, name: &str) -> Option<u8> {
+        let position = self.names.iter().position(|known| known == name).unwrap_or(self.names.len());
+        if position == self.names.len() && position < NAMES {
+            self.names.push(name.to_owned());
+        }
+        u8::try_from(position + 1).ok()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn senders_are_exact_until_the_cells_are_full() {
+        let mut senders = Senders::above(10);
+        let name = |height: u64| if height.is_multiple_of(2) { "alice" } else { "bob" };
+        (11..11 + CELLS).for_each(|height| senders.add(height, name(height)));
+        assert!((11..11 + CELLS).all(|height| senders.of(height) == Some(name(height))));
+        assert_eq!((senders.of(10), senders.of(11 + CELLS)), (None, None));
+
+        senders.add(11 + CELLS, "carol");
+        assert_eq!([11, 12, 11 + CELLS].map(|height| senders.of(height)), [Some("bob"), Some("bob"), Some("carol")]);
+
+        senders.add(u64::MAX, "dave");
+        assert_eq!(senders.of(u64::MAX), Some("dave"));
+        assert!(senders.cells.len() as u64 <= CELLS);
+    }
+
+    #[test]
+    fn sender_beyond_the_limit_is_unknown() {
+        let mut senders = Senders::above(0);
+        (1..=NAMES as u64 + 1).for_each(|height| senders.add(height, &height.to_string()));
+        assert_eq!((senders.of(255), senders.of(256)), (Some("255"), None));
+    }
+
+    #[test]
+    fn lag_lasts_until_its_next_change() {
+        let at = Duration::from_secs;
+        let details = SyncDetails { lag: vec![(at(5), 90), (at(10), 40), (at(20), 0)], ..SyncDetails::default() };
+        let highest = |from, until| details.highest_lag(at(from), at(until));
+        assert_eq!(
+            [highest(0, 4), highest(4, 6), highest(9, 11), highest(12, 13), highest(30, 31)],
+            [None, Some(90), Some(90), Some(40), Some(0)]
+        );
+    }
+}

@@ -1,0 +1,213 @@
+//! What a node does to catch up: its steps, and what it waits for. If it has nothing to download, how it last caught up.
+
+use super::progress::is_syncing;
+use crate::canvas::layout::{self, Size};
+use crate::canvas::line_writer::{width, wrap};
+use crate::state::RenderContext;
+use ratatui::layout::Rect;
+use ratatui::style::Style;
+use rumormill_scenario::state::diagnosis::{describe_sync, explain_obstacle};
+use rumormill_scenario::state::limits::{HISTORY_BLOCKS, LAG_BLOCKS};
+use rumormill_scenario::state::model::{DownloadState, Node, Snapshot, SyncDetails, SyncStatus};
+use rumormill_scenario::values::format::{self, exact};
+use std::time::Duration;
+
+/// Rows for the sentences below the steps.
+const SENTENCE_ROWS: u16 = 2;
+/// Columns of the name of a step with its symbol, and those that the text after its bar usually needs.
+const NAME: usize = 20;
+const RESULT: usize = 40;
+const MIN_BAR: usize = 8;
+const MAX_BAR: usize = 60;
+
+/// Whether the node has a download that is more than following the chain.
+pub(crate) fn is_catching_up(node: &Node) -> bool {
+    is_syncing(node) && node.sync_status() != SyncStatus::InSync
+}
+
+struct Step {
+    name: &'static str,
+    /// From 0 to 1.
+    done: f64,
+    has_begun: bool,
+    result: String,
+}
+
+impl Step {
+    /// A step that goes from the height at which the download began to its target.
+    fn up_to(node: &Node, name: &'static str, height: u64, has_begun: bool) -> Self {
+        let (start, target) = (node.sync.start, node.sync.target);
+        if target <= node.height {
+            // The chain is only claimed so far, or it has more work in fewer blocks.
+            return Self { name, done: 0.0, has_begun, result: String::new() };
+        }
+
+        let done = height.saturating_sub(start) as f64 / target.saturating_sub(start).max(1) as f64;
+        let result = if has_begun { format!("{} of {}", exact(height.min(target)), exact(target)) } else { String::new() };
+        Self { name, done, has_begun, result }
+    }
+}
+
+/// The rows that the panel needs.
+pub(crate) fn height(size: Size, node: &Node) -> u16 {
+    let steps = if is_catching_up(node) { 4 + u16::from(node.sync.state.is_some()) } else { 0 };
+    size.border_rows() + steps + SENTENCE_ROWS
+}
+
+pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, node: &Node) {
+    let unknown = SyncDetails::default();
+    let details = ctx.ui.sync_details.get(&node.index).unwrap_or(&unknown);
+    if !is_catching_up(node) {
+        return draw_idle(ctx, area, node, details);
+    }
+
+    let note = ctx.join([node.synced_percent().map(|percent| format!("{percent}%")), node.sync.eta.map(format::time_left)]);
+    let inside = layout::inset(ctx.frame(area, "Catching up", &note));
+    let steps = steps(node, details);
+    let (rows, rest) = layout::top(inside, steps.len() as u16);
+    for (position, step) in steps.iter().enumerate() {
+        draw_step(ctx, layout::row(rows, position), step);
+    }
+
+    let (text, style) = match trouble(ctx.snapshot, node) {
+        Some(text) => (text, ctx.theme.warn),
+        None => (activity(ctx.snapshot, node, details), ctx.theme.text),
+    };
+    draw_sentences(ctx, rest, &text, style);
+}
+
+fn steps(node: &Node, details: &SyncDetails) -> Vec<Step> {
+    let sync = &node.sync;
+    let peers = Step { name: "Find peers", done: 1.0, has_begun: true, result: describe_peers(node) };
+    let mut steps = vec![peers, headers_step(node, details)];
+
+    if let Some(percent) = sync.state {
+        let result = format!("{percent}%");
+        steps.push(Step { name: "Download state", done: f64::from(percent) / 100.0, has_begun: true, result });
+    }
+
+    let has_blocks = sync.headers > sync.start && sync.state.is_none() || sync.downloaded > 0;
+    steps.push(Step::up_to(node, "Download blocks", node.height.saturating_add(waiting_blocks(node)), has_blocks));
+    steps.push(Step::up_to(node, "Validate blocks", node.height, has_blocks));
+    steps
+}
+
+fn headers_step(node: &Node, details: &SyncDetails) -> Step {
+    let sync = &node.sync;
+    let mut step = Step::up_to(node, "Check headers", sync.headers, true);
+    // The chain grows meanwhile, and the newest headers come with their blocks.
+    if sync.headers > node.height && sync.headers.saturating_add(HISTORY_BLOCKS) >= sync.target {
+        step.done = 1.0;
+        step.result = exact(sync.headers);
+    }
+
+    match details.headers_from.as_slice() {
+        [] => {}
+        [name] => step.result += &format!(" from {name}"),
+        names => step.result += &format!(" from {} peers", names.len()),
+    }
+    if let Some(time) = details.headers_took.filter(|_| step.done >= 1.0) {
+        step.result += &format!(", in {}", format::millis(time));
+    }
+    step
+}
+
+/// The blocks that have arrived before one that comes earlier in the chain. The ranges may be older than the tip.
+fn waiting_blocks(node: &Node) -> u64 {
+    let downloaded = node.sync.ranges.iter().filter(|range| range.state == DownloadState::Downloaded);
+    downloaded.map(|range| range.last.saturating_sub(node.height.max(range.first.saturating_sub(1)))).fold(0, u64::saturating_add)
+}
+
+/// `11 peers, which report block 1,912`
+fn describe_peers(node: &Node) -> String {
+    let heights = || node.peers.iter().filter(|peer| peer.is_ready).map(|peer| peer.height);
+    let (Some(lowest), Some(highest)) = (heights().min(), heights().max()) else { return "no peers".to_owned() };
+    match heights().count() {
+        1 => format!("1 peer, which reports block {}", exact(highest)),
+        count if highest - lowest <= LAG_BLOCKS => format!("{count} peers, which report block {}", exact(highest)),
+        count => format!("{count} peers, at blocks {} to {}", exact(lowest), exact(highest)),
+    }
+}
+
+fn draw_step(ctx: &mut RenderContext<'_>, area: Rect, step: &Step) {
+    let (theme, glyphs) = (ctx.theme, ctx.glyphs);
+    let (symbol, style, name_style) = match step {
+        Step { done: 1.0.., .. } => (glyphs.set.choose("✓", "+"), theme.ok, theme.title),
+        Step { has_begun: true, .. } => (glyphs.syncing, theme.busy, theme.title),
+        _ => (glyphs.starting, theme.label, theme.label),
+    };
+
+    let bar = usize::from(area.width).saturating_sub(NAME + RESULT + 2).clamp(MIN_BAR, MAX_BAR);
+    let mut writer = ctx.line(area);
+    writer.left(2, symbol, style).left(NAME - 2, step.name, name_style).bar(bar, step.done, 1.0, style, theme.border);
+    ctx.put_with_names(layout::left(area, (NAME + bar + 2) as u16).1, &step.result, theme.text);
+}
+
+/// Why the node gets no further, if it doesn't.
+fn trouble(snapshot: &Snapshot, node: &Node) -> Option<String> {
+    if let Some(reason) = node.sync_failure().map(str::to_owned).or_else(|| explain_obstacle(snapshot, node)) {
+        return Some(reason);
+    }
+
+    let time = format::duration(snapshot.clock.elapsed.saturating_sub(node.sync.stalled_since?));
+    Some(match &node.sync.from {
+        Some(name) => format!("Nothing has arrived for {time}. It has asked {name} for headers."),
+        None => format!("Nothing has arrived for {time}."),
+    })
+}
+
+/// `Receiving 31 kB/s. Validation is waiting for block 863, requested from bob 2 s ago.`
+fn activity(snapshot: &Snapshot, node: &Node, details: &SyncDetails) -> String {
+    let mut sentences = Vec::new();
+    if !node.lacks_rates {
+        sentences.push(format!("Receiving {}.", format::rate(node.rate().0)));
+    }
+
+    if let Some(block) = &details.awaited {
+        let when = ago(snapshot, block.requested_at);
+        sentences.push(format!("Validation is waiting for block {}, requested from {} {when}.", exact(block.height), block.from));
+    } else if let Some(name) = &node.sync.from {
+        sentences.push(format!("It has asked {name} for headers, which come before the blocks."));
+    }
+    sentences.join(" ")
+}
+
+fn ago(snapshot: &Snapshot, at: Duration) -> String {
+    match snapshot.clock.elapsed.saturating_sub(at) {
+        time if time.as_secs() == 0 => "just now".to_owned(),
+        time => format!("{} ago", format::duration(time)),
+    }
+}
+
+/// A single line has an empty one above it.
+fn draw_sentences(ctx: &mut RenderContext<'_>, area: Rect, text: &str, style: Style) {
+    let area = if width(text) <= area.width.into() { layout::bottom(area, 1).1 } else { area };
+    for (position, line) in wrap(text, area.width.into()).into_iter().enumerate() {
+        ctx.put_with_names(layout::row(area, position), line, style);
+    }
+}
+
+fn draw_idle(ctx: &mut RenderContext<'_>, area: Rect, node: &Node, details: &SyncDetails) {
+    let (theme, snapshot) = (ctx.theme, ctx.snapshot);
+    let inside = layout::inset(ctx.frame(area, "Sync", ""));
+
+    let (symbol, _, style) = ctx.node_state(node);
+    let mut state = describe_sync(snapshot, node);
+    if node.sync.history > 0 {
+        state += &format!(", without the first {} blocks", exact(node.sync.history));
+    }
+    let peers = if node.peers.iter().any(|peer| peer.is_ready) { format!("; {}", describe_peers(node)) } else { String::new() };
+    ctx.line(inside).left(2, symbol, style).put(&state, theme.title).put(&peers, theme.text);
+
+    let (text, style) = match trouble(snapshot, node) {
+        Some(reason) => (reason, theme.warn),
+        None if !node.is_running() => return,
+        None => (describe_last(snapshot, details), theme.text),
+    };
+    ctx.line(layout::row(inside, 1)).skip(2).put(&text, style);
+}
+
+fn describe_last(snapshot: &Snapshot, details: &SyncDetails) -> String {
+    let Some(last) = &details.last else { return "No catch-up so far".to_owned() };
+    format!("Last caught up {}: {} blocks in {}", ago(snapshot, last.ended_at), exact(last.blocks), format::millis(last.took))
+}

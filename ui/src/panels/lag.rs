@@ -1,0 +1,40 @@
+//! How many blocks a node has lacked in the last minutes.
+
+use crate::canvas::layout;
+use crate::canvas::line_writer::width;
+use crate::state::RenderContext;
+use crate::widgets::area_chart::{self, Side};
+use ratatui::layout::Rect;
+use rumormill_scenario::state::limits::LAG_HISTORY;
+use rumormill_scenario::state::model::Node;
+use rumormill_scenario::values::format;
+
+/// The least lag that fills a chart, so that two late blocks don't look like a long download.
+pub(super) const MIN_SCALE: u64 = 10;
+
+/// The highest lag in each of these columns, oldest first. Those from before the node was seen are left out.
+pub(super) fn along_time_axis(ctx: &RenderContext<'_>, node: &Node, columns: u32) -> Vec<u64> {
+    let Some(details) = ctx.ui.sync_details.get(&node.index) else { return Vec::new() };
+    let before_now = |columns_back: u32| ctx.snapshot.clock.elapsed.checked_sub(LAG_HISTORY * columns_back / columns);
+    let highest = |from_right: u32| details.highest_lag(before_now(from_right + 1).unwrap_or_default(), before_now(from_right)?);
+    (0..columns).rev().filter_map(highest).collect()
+}
+
+pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, node: &Node) {
+    let theme = ctx.theme;
+    let title =
+        if ctx.snapshot.is_single() { "Blocks behind".to_owned() } else { format!("Blocks that {} is behind", node.name) };
+    let now = node.is_running().then(|| format!("now {}", format::exact(node.missing_blocks())));
+    let note = ctx.join([now, Some(format!("last {} minutes", LAG_HISTORY.as_secs() / 60))]);
+    let inside = layout::inset(ctx.frame(area, &title, &note));
+
+    let Some(highest) = along_time_axis(ctx, node, 1).pop() else { return ctx.placeholder(inside, "not measured") };
+    let scale = highest.max(MIN_SCALE);
+    let top = format::exact(scale);
+    let (axis, chart) = layout::left(inside, width(&top) as u16 + 1);
+    ctx.line(layout::bottom(axis, 1).1).right(width(&top), "0", theme.label);
+    ctx.line(axis).put(&top, theme.label);
+
+    let values = along_time_axis(ctx, node, chart.width.into());
+    area_chart::draw(ctx, chart, &values, scale, Side::Above, theme.busy);
+}
