@@ -180,4 +180,5 @@ pub const QUIC_PORT_TRIES: usize = 8;
 pub use crate::chain::limits::{BODIES_AT_START, MAX_MEMORY_PLOT};
 
 /// Bytes of an incomplete record or frame after which the node is told that they arrive: less than a full packet.
+#[cfg(feature = "tcp")]
 pub(crate) const REPORTED_PART: usize = 1 << 10;
