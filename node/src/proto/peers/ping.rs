@@ -39,6 +39,8 @@ pub(crate) struct PingState {
     expected: Option<Time>,
     /// Bytes sent to the peer that are known to have arrived.
     bytes_confirmed: u64,
+    /// The peer has requested a long chain up to this height. Until it reports that, its download may hold up the pings.
+    pub(crate) busy_until_height: u64,
     /// Requests that the peer seems not to answer.
     unanswered: u32,
     /// When the last of them was given up.
@@ -295,7 +297,9 @@ impl Peers {
 fn allowed_pong_time(peer: &Peer, least: Duration) -> Duration {
     let unconfirmed = peer.traffic.bytes_out.saturating_sub(peer.ping.bytes_confirmed);
     let allowed = least + Duration::from_secs(unconfirmed / SLOWEST_CONNECTION).min(LONGEST_PONG);
-    // Its download from other peers may hold up the ping.
-    let busy = if peer.is_catching_up() { ANSWER_TIMEOUT } else { Duration::ZERO };
+
+    // A download that fills the peer's line loses packets, and the ping waits until they are sent again.
+    let is_downloading = peer.is_catching_up() || peer.reported_height() < peer.ping.busy_until_height;
+    let busy = if is_downloading { ANSWER_TIMEOUT } else { Duration::ZERO };
     allowed.max(peer.sync.answer_time()).max(busy)
 }

@@ -172,3 +172,20 @@ fn peer_is_not_blamed_for_continuing_headers_that_were_dropped() {
     assert_eq!(test.reputation(2), 0);
     assert_eq!(count_sent(&test, |message| matches!(message, Message::GetHeaders { .. })), 1, "it is asked again");
 }
+
+#[test]
+fn peer_that_downloads_a_long_chain_gets_more_time_for_its_pong() {
+    for (length, is_excused) in [(INITIAL_DOWNLOAD, false), (INITIAL_DOWNLOAD + 1, true)] {
+        let mut test = TestNode::new(Config::default());
+        test.complete_handshake(1);
+        let blocks = chain_of(&test, length as usize);
+        announce(&mut test, &blocks);
+
+        test.complete_handshake(2);
+        test.receive(2, Message::GetHeaders { locator: vec![test.spec.genesis_id()] });
+        test.wait(ANSWER_TIMEOUT - SECOND);
+        assert_eq!(test.was_closed(2), !is_excused);
+        test.wait(ANSWER_TIMEOUT);
+        assert!(test.was_closed(2));
+    }
+}
