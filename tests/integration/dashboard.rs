@@ -308,7 +308,8 @@ fn commands_reach_a_watched_node() {
     terminal.expect(":publish\r", "Your message has gone out to 1 peer");
     terminal.expect(":pay bob 1.5 0.02\r", &format!("Pay 1.50 to bob, id {}", &nodes.known[1].id[..16]));
     terminal.expect("\r", "Your payment has gone out to 1 peer");
-    terminal.expect(&format!(":ban {id} 5m\r"), "alice bans bob");
+    // The answer to the command gives way to its outcome, which may arrive in the same frame.
+    terminal.press(&format!(":ban {id} 5m\r"));
     nodes.wait("the connection ends", |known| known[1].count("disconnected") > 0);
     terminal.wait(TIMEOUT, "the ban", |screen| screen.contains("bob was banned: requested by"));
     terminal.expect(":kill\r", "not available in this run");
