@@ -50,7 +50,7 @@ pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, node: &Node, table: 
 
     let sources = PeerRow::all(node).into_iter().filter(|row| is_source(node, *row)).count();
     if sources == 0 {
-        return ctx.placeholder(inside, "no peer has sent a block yet");
+        return ctx.placeholder(inside, "no connected peer has sent a block");
     }
 
     let others = node.peers.iter().filter(|peer| peer.is_ready).count().saturating_sub(sources);
