@@ -193,7 +193,8 @@ fn join_over_shared_line(chain: &Chain, peers: usize, bytes_per_second: u64, pay
 
     let faucet = ChainSpec::lab_faucet();
     let first_nonce: u64 = chain.batch.blocks.iter().map(|block| block.transactions.len() as u64).sum();
-    let (mut steps, mut payments) = (0, 0);
+    let mut steps = 0;
+    let mut payments = 0;
     while simulation.node(node).unwrap().ledger().tip().height < height {
         steps += 1;
         if payments < steps * payments_per_second / STEPS_PER_SECOND {

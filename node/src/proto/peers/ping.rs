@@ -265,7 +265,10 @@ impl Peers {
     pub(crate) fn on_pong_timer(&mut self, cx: &mut Context, line_busy_at: Option<Time>) {
         let pending = |(connection, peer): (&ConnectionId, &Peer)| Some((peer.ping.pending.as_ref()?.deadline, *connection));
         let overdue: Vec<_> = self.ready().filter_map(pending).filter(|(deadline, _)| *deadline <= cx.now).collect();
-        overdue.into_iter().for_each(|(_, connection)| self.on_late_pong(cx, connection, line_busy_at));
+        for (_, connection) in overdue {
+            self.on_late_pong(cx, connection, line_busy_at);
+        }
+
         let next = self.ready().filter_map(pending).map(|(deadline, _)| deadline).min();
         self.ping_timers.pongs = next.is_some();
         if let Some(next) = next {

@@ -71,7 +71,8 @@ impl State {
             }
             Message::GetHeaders { locator } => {
                 let headers = sync.ledger.headers_after(locator, MAX_HEADERS);
-                if let Some(last) = headers.last().filter(|_| headers.len() as u64 > cx.config.sync.initial_download)
+                if headers.len() as u64 > cx.config.sync.initial_download
+                    && let Some(last) = headers.last()
                     && let Some(peer) = peers.get_mut(&connection)
                 {
                     peer.ping.busy_until_height = last.height;

@@ -96,7 +96,8 @@ impl Synchronizer {
         }
 
         let nearby = self.ledger.height().saturating_add(STEADY_LAG);
-        let (mut withholding, mut level) = (0, 0);
+        let mut withholding = 0;
+        let mut level = 0;
         for (connection, peer) in peers.ready() {
             let offers_more = self.ledger.is_outweighed_by(peer.sync.work) && peer.sync.height > nearby;
             if !offers_more {

@@ -79,7 +79,8 @@ impl Synchronizer {
         let due = || peers.ready().find(|(_, peer)| !is_pending(peer) && peer.sync.is_due_for_headers);
         // In a long download, every new block is on an unknown chain. Its header can wait.
         let has_enough = !self.uses_snapshot && self.is_behind(now, MAX_HEADERS as u64);
-        best.or_else(|| due().filter(|_| !has_enough)).map(|(connection, _)| *connection)
+        let chosen = if has_enough { best } else { best.or_else(due) };
+        chosen.map(|(connection, _)| *connection)
     }
 
     /// Requests the headers that follow the known ones, whichever peer has sent those.

@@ -24,7 +24,9 @@ fn count_sent(test: &TestNode, is_it: impl Fn(&Message) -> bool) -> usize {
 }
 
 fn announce(test: &mut TestNode, blocks: &[Arc<Block>]) {
-    blocks.iter().for_each(|block| test.receive(1, Message::NewBlock { block: Arc::clone(block) }));
+    for block in blocks {
+        test.receive(1, Message::NewBlock { block: Arc::clone(block) });
+    }
 }
 
 #[test]

@@ -86,7 +86,9 @@ fn synced_node_ignores_a_claim_without_proof() {
     let mut test = TestNode::new(Config::default());
     let blocks = chain_of(&test, 3);
     test.complete_handshake(1);
-    blocks.iter().for_each(|block| test.receive(1, Message::NewBlock { block: Arc::clone(block) }));
+    for block in &blocks {
+        test.receive(1, Message::NewBlock { block: Arc::clone(block) });
+    }
     assert_eq!(test.sync().0, SyncPhase::Synced);
     for n in 2..6 {
         test.events.clear();
