@@ -112,11 +112,9 @@ impl App {
         if playback::starts_over(&self.ui.snapshot, &snapshot) {
             self.ui.start_over();
         }
-        let before = self.ui.play.deeds.milestone();
         self.ui.show(snapshot);
         // The progress says more than the answer to the command.
-        let reached = self.ui.play.deeds.milestone();
-        if reached.is_some() && reached != before && self.ui.stage().is_none() {
+        if self.ui.play.deeds.has_just_advanced() && self.ui.stage().is_none() {
             self.notices.withdraw_notice();
         }
 

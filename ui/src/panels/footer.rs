@@ -153,8 +153,11 @@ pub(crate) fn messages(
     let worst = snapshot.problems.first().zip(view);
     // In a cluster, the user has caused the problems. Elsewhere they are news.
     let is_urgent = snapshot.kind != RunKind::Experiment && worst.is_some_and(|(problem, _)| problem.severity > Severity::Notice);
+    let deeds = &ctx.ui.play.deeds;
+    let follows_action = view.is_some() && (!is_urgent || deeds.has_news());
+
     match (worst, message, explanation) {
-        (_, None, _) if let Some(progress) = ctx.ui.play.deeds.progress.as_ref().filter(|_| view.is_some() && !is_urgent) => {
+        (_, None, _) if follows_action && let Some(progress) = &deeds.progress => {
             latest_action::draw_progress(ctx, area, progress);
         }
         (Some((problem, view)), None, _) if problem.severity > Severity::Notice => problems::draw_line(ctx, area, problem, view),

@@ -20,7 +20,7 @@ fn key(app: &mut App, code: KeyCode) -> Option<RunCommand> {
 }
 
 /// Presses keys, with a line feed for Enter, and returns the command of the last one.
-fn keys(app: &mut App, keys: &str) -> Option<RunCommand> {
+pub(super) fn keys(app: &mut App, keys: &str) -> Option<RunCommand> {
     let code = |character| if character == '\n' { KeyCode::Enter } else { KeyCode::Char(character) };
     keys.chars().map(|character| key(app, code(character))).last().flatten()
 }

@@ -88,6 +88,7 @@ fn press_code(app: &mut App, code: KeyCode) -> Option<UserCommand> {
     app.handle(&Input::Key(Key { code, control: false }))
 }
 
+mod answers;
 mod colors;
 mod conversation;
 mod details;

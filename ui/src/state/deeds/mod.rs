@@ -21,12 +21,16 @@ use std::time::Duration;
 const PATIENCE: u8 = 40;
 /// Snapshots for which its outcome stays on the screen: twelve seconds.
 const OUTCOME_SNAPSHOTS: u8 = 48;
+/// Snapshots for which its beginning and its outcome go before an urgent problem, as the answer to a command does: six seconds.
+const NEWS_SNAPSHOTS: u8 = 24;
 /// The user's messages, payments and blocks that stay in the lists, the latest ones.
 pub(crate) const MAX_YOURS: usize = 16;
 
 struct Followed {
     deed: Deed,
     snapshots_left: u8,
+    /// Whether the user has changed nothing since.
+    is_latest: bool,
 }
 
 #[derive(Default)]
@@ -44,8 +48,8 @@ pub(crate) struct Deeds {
     present: Duration,
     /// Whether the user has changed the run at all.
     pub has_acted: bool,
-    /// Whether they have changed nothing since the current deed.
-    pub is_latest: bool,
+    /// Snapshots since the line began to follow the user's latest action, or told its outcome.
+    age_of_news: Option<u8>,
 }
 
 impl Deeds {
@@ -53,14 +57,28 @@ impl Deeds {
     pub(crate) fn begin(&mut self, command: &RunCommand, snapshot: &Snapshot) {
         if command.changes_network() {
             self.has_acted = true;
-            self.is_latest = false;
+            self.age_of_news = None;
+            for earlier in self.awaited.iter_mut().chain(&mut self.current) {
+                earlier.is_latest = false;
+            }
         }
         if let Some(deed) = Deed::of(command, snapshot) {
-            self.awaited = Some(Followed { deed, snapshots_left: PATIENCE });
+            self.awaited = Some(Followed { deed, snapshots_left: PATIENCE, is_latest: true });
         }
     }
 
     pub(super) fn follow(&mut self, snapshot: &Snapshot, assessment: &Assessment) {
+        let before = self.milestone();
+        self.update_progress(snapshot, assessment);
+
+        self.age_of_news = match self.milestone() {
+            None => None,
+            reached if reached != before => Some(0),
+            Some(_) => self.age_of_news.map(|age| age.saturating_add(1)),
+        };
+    }
+
+    fn update_progress(&mut self, snapshot: &Snapshot, assessment: &Assessment) {
         self.progress = None;
         if snapshot.clock.elapsed < self.present {
             return;
@@ -89,8 +107,7 @@ impl Deeds {
             self.yours.extend(relay);
             self.yours.drain(..self.yours.len().saturating_sub(MAX_YOURS));
             self.count += 1;
-            self.is_latest = true;
-            self.current = Some(Followed { deed: awaited.deed, snapshots_left: OUTCOME_SNAPSHOTS });
+            self.current = Some(Followed { snapshots_left: OUTCOME_SNAPSHOTS, ..awaited });
             return;
         }
 
@@ -100,10 +117,25 @@ impl Deeds {
     }
 
     /// Changes when the line begins to follow a deed, and when that has its outcome. `None` while it has nothing to say, or the user
-    /// waits for the answer to a later command.
-    pub(crate) fn milestone(&self) -> Option<(u64, bool)> {
-        let progress = self.progress.as_ref().filter(|_| self.awaited.is_none())?;
-        Some((self.count, progress.is_outcome))
+    /// has sent a later command.
+    fn milestone(&self) -> Option<(u64, bool)> {
+        let progress = self.progress.as_ref()?;
+        self.is_latest().then_some((self.count, progress.is_outcome))
+    }
+
+    /// Whether the user has changed nothing since the current deed.
+    pub(crate) fn is_latest(&self) -> bool {
+        self.current.as_ref().is_some_and(|current| current.is_latest)
+    }
+
+    /// Whether the last snapshot has shown the beginning or the outcome of the user's latest action.
+    pub(crate) fn has_just_advanced(&self) -> bool {
+        self.age_of_news == Some(0)
+    }
+
+    /// Whether the user may not have read that yet.
+    pub(crate) fn has_news(&self) -> bool {
+        self.age_of_news.is_some_and(|age| age < NEWS_SNAPSHOTS)
     }
 
     /// What the user had sent by this time, the latest last.
