@@ -37,8 +37,14 @@ pub const LOST_PEERS: usize = 64;
 pub const ONLINE_PEERS: usize = 2;
 /// An address that has not answered for long is dialed at most once in this share of that time: after 10 minutes every 20 s.
 pub const DEAD_ADDRESS_SHARE: u32 = 32;
-/// Longest pause between two dials of an address that does not answer.
+/// Longest pause between two dials of an address that does not answer, unless it waits for the budget of redials.
 pub const DEAD_ADDRESS_PAUSE: Duration = Duration::from_secs(300);
+/// Failures in a row after which an address is dialed again without using the budget of redials.
+pub(super) const FREE_REDIALS: u32 = 2;
+/// Redials that the budget allows at once: enough for a few peers that are away for minutes.
+pub(super) const REDIAL_BURST: u32 = 128;
+/// Time after which it allows another one. Two dead addresses stay within that at the lab profile's back-off.
+pub(super) const REDIAL_INTERVAL: Duration = Duration::from_secs(2);
 /// A connection of this length resets the failures of its address.
 pub const HEALTHY_CONNECTION: Duration = Duration::from_secs(60);
 /// An evicted node redials as after this many failures, so that two nodes do not evict each other in turn.

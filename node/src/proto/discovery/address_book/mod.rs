@@ -12,6 +12,7 @@
 //! | `index` | indexes: the worst address of a source, the next due dial |
 //! | `outcome` | the results of dials and connections |
 //! | `dropped` | the back-off of removed addresses |
+//! | `redials` | the budget for addresses that keep failing |
 //! | `select` | which address is dialed next |
 //! | `saved` | conversion for saving |
 //! | `listing` | what users see of an address |
@@ -21,6 +22,7 @@ mod entry;
 mod index;
 mod listing;
 mod outcome;
+mod redials;
 mod saved;
 mod select;
 
@@ -44,6 +46,7 @@ use entry::{AddressEntry, ConnectionState};
 use index::Index;
 use rand::rngs::ChaCha8Rng;
 use rand::{Rng, SeedableRng};
+use redials::Redials;
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 use std::net::{IpAddr, SocketAddr};
@@ -67,6 +70,7 @@ pub(crate) struct AddressBook {
     own: SmallSet<SocketAddr>,
     /// Addresses removed by the user or because they did not answer.
     dropped: Dropped,
+    redials: Redials,
     /// Tried addresses to be tested, each with the new address that would replace it.
     challenges: SmallMap<SocketAddr, SocketAddr>,
     /// Addresses dialed before all others.
@@ -91,6 +95,7 @@ impl AddressBook {
             index: Index::default(),
             own: SmallSet::new(),
             dropped: Dropped::default(),
+            redials: Redials::default(),
             challenges: SmallMap::new(),
             anchors: Vec::new(),
             changed: false,

@@ -100,10 +100,18 @@ impl AddressBook {
     /// last known to work; see [`AddressBook::count_failure`].
     pub(crate) fn failed(&mut self, cx: &mut Context, address: SocketAddr, online: Time) -> Option<Duration> {
         let address = canonical(address);
+        let mut redials = self.redials;
         let wait = self.update(&address, |entry| {
             entry.connection = ConnectionState::None;
-            back_off_further(entry, cx)
+            back_off_further(entry, cx);
+            // A node with fixed neighbors dials only those.
+            if cx.config.neighbors.is_none() {
+                redials.take_turn(entry, cx.now);
+            }
+            entry.next.since(cx.now)
         })?;
+        self.redials = redials;
+
         self.count_failure(cx, address, online);
         self.entries.contains_key(&address).then_some(wait)
     }

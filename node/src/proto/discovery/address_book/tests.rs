@@ -1,6 +1,6 @@
 use super::*;
 use crate::proto::context::Context;
-use crate::proto::limits::{ADDRESSES_PER_SUBNET, NEW_ADDRESSES};
+use crate::proto::limits::{ADDRESSES_PER_SUBNET, FREE_REDIALS, NEW_ADDRESSES, REDIAL_BURST, REDIAL_INTERVAL};
 use crate::proto::testing::context;
 use crate::proto::{ConnectionId, Discovery, Timing};
 use crate::store::AddressSource;
@@ -650,5 +650,53 @@ proptest! {
             index_is_true(&book);
             prop_assert!(book.is_bootstrap(&apart(1)) || book.own.contains(&apart(1)));
         }
+    }
+}
+
+/// Fails each address whenever it is due, for half an hour. Returns the number of dials.
+fn dial_dead_addresses(book: &mut AddressBook) -> usize {
+    let mut dials = 0;
+    for second in 0..1_800 {
+        let now = NOW + Duration::from_secs(second);
+        for address in all_due(book, now) {
+            dials += 1;
+            // The node has too few peers for a failure to remove an address.
+            book.failed(&mut at(now), address, Time(0));
+        }
+    }
+    dials
+}
+
+fn book_of_visitors(count: u16) -> AddressBook {
+    let mut book = book(&[], AddressScope::Any);
+    for number in 1..=count {
+        book.note_inbound(local(number), id(number.into()), NOW);
+    }
+    assert_eq!(book.len(), usize::from(count));
+    book
+}
+
+#[test]
+fn departed_visitors_share_a_budget_of_redials() {
+    let dials = dial_dead_addresses(&mut book_of_visitors(325));
+    let free = 325 * (FREE_REDIALS + 1);
+    let budget = REDIAL_BURST + 1_800 / REDIAL_INTERVAL.as_secs() as u32;
+    assert!((free + budget - 10..=free + budget).contains(&(dials as u32)), "{dials}");
+}
+
+#[test]
+fn peers_do_not_queue_behind_departed_visitors() {
+    let mut book = book_of_visitors(325);
+    dial_dead_addresses(&mut book);
+
+    let now = NOW + Duration::from_secs(1_800);
+    let [configured, found] = [local(1_001), local(1_002)];
+    book.add_bootstrap(configured, now);
+    book.note_inbound(found, id(1_002), now);
+    reach(&mut book, found, now);
+
+    for address in [configured, found].repeat(10) {
+        let wait = book.failed(&mut at(now), address, Time(0)).unwrap();
+        assert!(wait <= LAB.longest_redial_pause(), "{address}: {wait:?}");
     }
 }
