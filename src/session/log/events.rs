@@ -51,13 +51,14 @@ impl EventLog {
             }
             Event::Payment { id, is_kept, .. } => {
                 self.kept.extend(is_kept.then_some(id));
-                write(&event, &self.names, level, is_users);
+                write(&event, &self.names, level, is_users, "");
             }
             _ => {
                 self.write_received();
                 let is_users = matches!(event.event, Event::TransactionAccepted { id, from: None } if self.kept.contains(&id));
                 self.kept.clear();
-                write(&event, &self.names, level, is_users);
+                let summary = self.routine.summary(event.node, &event.event).unwrap_or_default();
+                write(&event, &self.names, level, is_users, &summary);
             }
         }
     }
@@ -65,7 +66,7 @@ impl EventLog {
     fn write_received(&mut self) {
         match &std::mem::take(&mut self.received)[..] {
             [] => {}
-            [only] => write(only, &self.names, Some(LogLevel::Info), true),
+            [only] => write(only, &self.names, Some(LogLevel::Info), true, ""),
             all @ [first, ..] => {
                 let (mut list, mut payer) = (String::new(), None);
                 for event in all {
@@ -83,7 +84,7 @@ impl EventLog {
 
 /// Logs an event of a node, which synchronizes up to the height `sync_target`.
 pub fn event(event: &NodeEvent, names: &Names, sync_target: &AtomicU64) {
-    write(event, names, level_of(event, sync_target), is_users_payment(&event.event, MAX_SAMPLE_PAYMENT));
+    write(event, names, level_of(event, sync_target), is_users_payment(&event.event, MAX_SAMPLE_PAYMENT), "");
 }
 
 fn level_of(event: &NodeEvent, sync_target: &AtomicU64) -> Option<LogLevel> {
@@ -102,14 +103,14 @@ fn sentence(event: &Event, names: &Names) -> String {
     }
 }
 
-fn write(event: &NodeEvent, names: &Names, level: Option<LogLevel>, is_users_payment: bool) {
+fn write(event: &NodeEvent, names: &Names, level: Option<LogLevel>, is_users_payment: bool, summary: &str) {
     /// Logs with a level and a name that are known only at run time.
     macro_rules! log {
         ($level:expr, $name:expr) => {
             // The event is described only if the level is enabled.
             tracing::event!(
                 name: $name, target: EVENT_TARGET, $level,
-                { node = %names.node(event.node) }, "{}", sentence(&event.event, names)
+                { node = %names.node(event.node) }, "{}{summary}", sentence(&event.event, names)
             )
         };
     }

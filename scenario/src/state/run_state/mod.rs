@@ -121,10 +121,11 @@ impl RunState {
             return;
         }
 
-        let text = wording::describe(event, &self.fold.names, &|connection| match node.connections.get(connection) {
+        let mut text = wording::describe(event, &self.fold.names, &|connection| match node.connections.get(connection) {
             Some(open) => open.name().to_owned(),
             None => format!("connection {}", connection.0),
         });
+        text.extend(self.routine.summary(index, event));
         let generated = if setting(&self.base, &self.fold).is_cluster { MAX_PAYMENT } else { MAX_SAMPLE_PAYMENT };
         let is_users_payment = is_users_payment(event, generated);
         self.fold.log.add(LogEntry {

@@ -11,6 +11,7 @@
 
 mod echoes;
 mod event_lines;
+mod failed_dials;
 pub(super) mod feed;
 pub(super) mod incidents;
 mod labels;

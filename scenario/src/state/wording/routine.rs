@@ -1,33 +1,18 @@
 //! Finds the events that would crowd a log: generated payments, and dials that fail as they did before.
 
+use super::failed_dials::FailedDials;
 use crate::state::model::LogLevel;
 use rumormill_node::chain::TxId;
-use rumormill_node::proto::{DialError, Event, Time};
+use rumormill_node::proto::{Event, Time};
 use std::collections::VecDeque;
-use std::net::SocketAddr;
-use std::time::Duration;
 
-/// After this time, an address that still fails is worth another warning.
-const REMINDER: Duration = Duration::from_secs(600);
-/// Failing addresses that are remembered. Peers can name any number of them.
-const MAX_FAILURES: usize = 256;
 /// Payments of users that are remembered until their submission, which the node reports just after their status.
 const MAX_PAYMENTS: usize = 64;
-
-/// A failed dial that the log has warned of.
-#[derive(Clone, Debug)]
-struct Failure {
-    node: u32,
-    address: SocketAddr,
-    reason: DialError,
-    at: Time,
-}
 
 /// What a log has said lately.
 #[derive(Clone, Debug, Default)]
 pub struct Routine {
-    /// The oldest first.
-    failures: VecDeque<Failure>,
+    dials: FailedDials,
     users_payments: VecDeque<TxId>,
 }
 
@@ -40,30 +25,14 @@ impl Routine {
                 self.users_payments.push_front(*id);
             }
             Event::TransactionAccepted { id, from: None } if !self.users_payments.contains(id) => return LogLevel::Debug,
-            Event::DialFailed { address, reason, .. } => {
-                let is_news = self.add_failure(Failure { node, address: *address, reason: reason.clone(), at });
-                return if is_news { usual } else { LogLevel::Debug };
-            }
-            Event::Connected { address, .. } => self.failures.retain(|known| (known.node, known.address) != (node, *address)),
-            Event::Started { .. } => self.failures.retain(|known| known.node != node),
             _ => {}
         }
-        usual
+        if self.dials.is_repeat(at, node, event) { LogLevel::Debug } else { usual }
     }
 
-    /// Returns whether it is news.
-    fn add_failure(&mut self, new: Failure) -> bool {
-        self.failures.retain(|known| new.at.since(known.at) < REMINDER);
-        let is_same = |known: &Failure| known.node == new.node && known.address == new.address && known.reason == new.reason;
-        if self.failures.iter().any(is_same) {
-            return false;
-        }
-
-        if self.failures.len() >= MAX_FAILURES {
-            self.failures.pop_front();
-        }
-        self.failures.push_back(new);
-        true
+    /// What to append to the line of the latest event, if it stands for others that were left out.
+    pub fn summary(&self, node: u32, event: &Event) -> Option<String> {
+        self.dials.summary(node, event)
     }
 }
 
@@ -71,7 +40,8 @@ impl Routine {
 mod tests {
     use super::*;
     use crate::testing::run::id;
-    use rumormill_node::proto::{ConnectionId, Direction};
+    use rumormill_node::proto::{ConnectionId, DialError, Direction};
+    use std::time::Duration;
 
     #[test]
     fn failed_dial_is_news_with_another_reason_after_a_success_and_after_a_while() {

@@ -12,7 +12,8 @@
 //!
 //! | Event | Text | JSON |
 //! |---|---|---|
-//! | started, listening, mapped, connecting, new-peer, dial-failed, stopped | yes | yes |
+//! | started, listening, mapped, new-peer, stopped | yes | yes |
+//! | connecting, dial-failed | except for repeats, which are counted | yes |
 //! | connected | if outbound | yes |
 //! | disconnected | except for inbound queries | yes |
 //! | block-mined, block-received, reorg, block-invalid, transaction-rejected, statistics, warning | yes | yes |
@@ -32,6 +33,7 @@
 mod json;
 mod syncs;
 
+use super::failed_dials::FailedDials;
 use super::labels::{describe, usual_level};
 use crate::preset::Scene;
 use crate::state::model::{FailureKind, LogLevel};
@@ -126,6 +128,7 @@ pub struct Lines<W> {
     /// The peers of open connections.
     peers: BTreeMap<(u32, ConnectionId), NodeId>,
     syncs: Syncs,
+    dials: FailedDials,
     /// Columns of the terminal, if the progress of a synchronization is drawn as a bar.
     bar_columns: Option<usize>,
     /// The node whose bar is in the last line.
@@ -153,6 +156,7 @@ impl<W: Write> Lines<W> {
             names,
             peers: BTreeMap::new(),
             syncs: Syncs::default(),
+            dials: FailedDials::default(),
             bar_columns: None,
             bar: None,
             gap: Gap::default(),
@@ -231,9 +235,14 @@ impl<W: Write> Lines<W> {
     }
 
     /// The text line of an event without a line feed; `None` if it is not printed.
-    fn event_text(&self, event: &NodeEvent) -> Option<String> {
+    fn event_text(&mut self, event: &NodeEvent) -> Option<String> {
+        if self.dials.is_repeat(event.at, event.node, &event.event) && !self.prints(LogLevel::Debug) {
+            return None;
+        }
+
         let peer_name = |connection| self.peer_name(event.node, connection);
-        let line = plain_line(event, &self.names, &peer_name, self.level)?;
+        let mut line = plain_line(event, &self.names, &peer_name, self.level)?;
+        line.extend(self.dials.summary(event.node, &event.event));
         let at = self.plain_time(event.at);
         Some(match self.syncs.line(event) {
             Some(progress) => format!("{at} {line} ({})", progress.details(elapsed(event.at))),

@@ -1,0 +1,147 @@
+//! Keeps the dials of addresses that don't answer from filling a log.
+//!
+//! A log tells when an address first fails, and when it fails for another reason. The repeats are counted, and the next warning about a
+//! dial mentions their number.
+
+use crate::values::format::plural;
+use rumormill_node::proto::{DialError, Event, Time};
+use std::collections::BTreeMap;
+use std::net::SocketAddr;
+use std::time::Duration;
+
+/// After this time without a warning, a repeat is worth one.
+const REMINDER: Duration = Duration::from_secs(600);
+/// Failing addresses that are remembered. Peers can name any number of them, so further ones count as repeats.
+const MAX_ADDRESSES: usize = 4_096;
+/// An address that hasn't been dialed for this long makes room for another one.
+const MEMORY: Duration = Duration::from_secs(3_600);
+
+#[derive(Clone, Debug)]
+struct Failure {
+    reason: DialError,
+    at: Time,
+}
+
+/// What a log has left out since its last warning about a node's dials.
+#[derive(Clone, Copy, Debug, Default)]
+struct Repeats {
+    since: Time,
+    count: u64,
+    /// The count that the last warning has ended.
+    reported: u64,
+}
+
+#[derive(Clone, Debug, Default)]
+pub(super) struct FailedDials {
+    /// The last failure, by node and address.
+    failures: BTreeMap<(u32, SocketAddr), Failure>,
+    repeats: BTreeMap<u32, Repeats>,
+}
+
+impl FailedDials {
+    /// Whether an event repeats what the log has said. Call it for each event, in their order.
+    pub(super) fn is_repeat(&mut self, at: Time, node: u32, event: &Event) -> bool {
+        match event {
+            Event::Connecting { address } => return self.is_full() || self.failures.contains_key(&(node, *address)),
+            Event::DialFailed { address, reason, .. } => {
+                let is_news = self.remember(node, *address, Failure { reason: reason.clone(), at });
+                return self.count(at, node, is_news);
+            }
+            Event::Connected { address, .. } => {
+                self.failures.remove(&(node, *address));
+            }
+            Event::Started { .. } => self.failures.retain(|(dialer, _), _| *dialer != node),
+            _ => {}
+        }
+        false
+    }
+
+    /// What to append to the line of the latest event.
+    pub(super) fn summary(&self, node: u32, event: &Event) -> Option<String> {
+        let Event::DialFailed { .. } = event else { return None };
+        let repeats = self.repeats.get(&node).filter(|repeats| repeats.count == 0 && repeats.reported > 0)?;
+        Some(format!(" ({} since the last warning)", plural(repeats.reported, "more failed dial", "more failed dials")))
+    }
+
+    fn is_full(&self) -> bool {
+        self.failures.len() >= MAX_ADDRESSES
+    }
+
+    /// Returns whether the failure is news.
+    fn remember(&mut self, node: u32, address: SocketAddr, failure: Failure) -> bool {
+        if let Some(known) = self.failures.get_mut(&(node, address)) {
+            let is_news = known.reason != failure.reason;
+            *known = failure;
+            return is_news;
+        }
+
+        if self.is_full() {
+            self.failures.retain(|_, known| failure.at.since(known.at) < MEMORY);
+        }
+        let has_room = !self.is_full();
+        if has_room {
+            self.failures.insert((node, address), failure);
+        }
+        has_room
+    }
+
+    /// Returns whether the failure is left out.
+    fn count(&mut self, at: Time, node: u32, is_news: bool) -> bool {
+        let repeats = self.repeats.entry(node).or_default();
+        if is_news || at.since(repeats.since) >= REMINDER {
+            *repeats = Repeats { since: at, count: 0, reported: repeats.count };
+            return false;
+        }
+
+        repeats.count += 1;
+        true
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn address(number: usize) -> SocketAddr {
+        ([127, 0, 0, 1], number as u16 + 1).into()
+    }
+
+    /// The lines of one failed dial: whether it is announced, whether its failure is, and the summary.
+    fn dial(dials: &mut FailedDials, second: u64, number: usize) -> (bool, bool, Option<String>) {
+        let at = Time::from_millis(second * 1_000);
+        let address = address(number);
+        let is_announced = !dials.is_repeat(at, 0, &Event::Connecting { address });
+
+        let failed = Event::DialFailed { address, reason: DialError::Refused, retry_in: Duration::ZERO };
+        let is_logged = !dials.is_repeat(at, 0, &failed);
+        (is_announced, is_logged, dials.summary(0, &failed))
+    }
+
+    #[test]
+    fn repeats_for_many_addresses_share_one_reminder() {
+        let mut dials = FailedDials::default();
+        for number in 0..325 {
+            assert_eq!(dial(&mut dials, 0, number), (true, true, None));
+        }
+        for number in 0..325 {
+            assert_eq!(dial(&mut dials, 599, number), (false, false, None));
+        }
+
+        let summary = " (325 more failed dials since the last warning)".to_owned();
+        assert_eq!(dial(&mut dials, 600, 0), (false, true, Some(summary)));
+        assert_eq!(dial(&mut dials, 600, 1), (false, false, None));
+    }
+
+    #[test]
+    fn addresses_beyond_the_limit_are_counted_until_old_ones_are_forgotten() {
+        let mut dials = FailedDials::default();
+        for number in 0..MAX_ADDRESSES {
+            assert_eq!(dial(&mut dials, 0, number), (true, true, None));
+        }
+        assert_eq!(dial(&mut dials, 1, MAX_ADDRESSES), (false, false, None));
+        assert_eq!(dials.failures.len(), MAX_ADDRESSES);
+
+        dial(&mut dials, MEMORY.as_secs(), MAX_ADDRESSES);
+        assert_eq!(dials.failures.len(), 1);
+    }
+}
