@@ -22,7 +22,10 @@ pub(super) struct Storage {
     barrier: Barrier,
     /// Final blocks that are not reported yet, each with the change that makes it durable.
     final_blocks: Vec<(u64, Tip)>,
-    /// Whether the store does not have the headers before the snapshot that the node started from.
+    /// Whether the headers before the snapshot that the node started from go into the next batch. The driver keeps them until they
+    /// are stored.
+    has_new_headers: bool,
+    /// Whether the store hasn't confirmed them.
     lacks_headers: bool,
     /// Whether the last attempt failed and [`Timer::StoreRetry`] is set.
     pub(super) waits_for_retry: bool,
@@ -45,6 +48,7 @@ impl Storage {
 
     /// Stores the state that the node starts from, with the headers before it.
     pub(super) fn store_snapshot(&mut self, cx: &mut Context, ledger: &Ledger) {
+        self.has_new_headers = true;
         self.lacks_headers = true;
         self.store(cx, ledger, &[]);
     }
@@ -91,7 +95,7 @@ impl Storage {
             }
             ledger.stored(id);
         }
-        self.lacks_headers = false;
+        self.lacks_headers = self.has_new_headers;
         self.error = None;
         cx.recover(Failure::STORE, format!("the store works again; blocks stored: {}", ids.len()));
     }
@@ -132,7 +136,7 @@ impl Storage {
 
     fn write(&mut self, cx: &mut Context, ledger: &Ledger, blocks: Vec<Arc<Block>>) {
         cx.out.push(Output::Store(Batch {
-            headers: if self.lacks_headers { ledger.headers_before_first() } else { Vec::new() },
+            headers: if std::mem::take(&mut self.has_new_headers) { ledger.headers_before_first() } else { Vec::new() },
             blocks,
             tip: ledger.tip().id,
             state: ledger.state().clone(),
@@ -143,5 +147,34 @@ impl Storage {
             protocols: std::mem::take(&mut self.protocols),
         }));
         cx.out.extend(self.barrier.pending().map(Output::Confirm));
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::proto::Config;
+    use crate::proto::testing::context;
+    use crate::testing::chain::{Builder, easy_spec};
+
+    #[test]
+    fn headers_before_a_snapshot_go_to_the_store_once() {
+        let mut chain = Builder::new(easy_spec());
+        chain.grow(20, 1);
+        let mut ledger = Ledger::new(easy_spec());
+        for block in &chain.blocks[1..] {
+            ledger.insert_header(&block.header, u64::MAX).unwrap();
+        }
+        assert!(ledger.start_from(&chain.tip(), chain.state.clone()));
+
+        let mut cx = context(Config::default());
+        let mut storage = Storage::default();
+        storage.store_snapshot(&mut cx, &ledger);
+        storage.store(&mut cx, &ledger, &[]);
+        // As at a stop.
+        storage.store_unconfirmed(&mut cx, &ledger);
+
+        let headers = |output: &Output| if let Output::Store(batch) = output { Some(batch.headers.len()) } else { None };
+        assert_eq!(cx.out.iter().filter_map(headers).collect::<Vec<_>>(), [20, 0, 0]);
     }
 }
