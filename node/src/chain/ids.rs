@@ -71,9 +71,17 @@ fn first_digits(bytes: &[u8; 32]) -> String {
 }
 
 fn significant_digits(bytes: &[u8; 32]) -> String {
-    let digits = || bytes.iter().flat_map(|byte| [byte >> 4, byte & 15]);
-    let zeros = digits().take_while(|digit| *digit == 0).count().min(2 * bytes.len() - 8);
-    digits().skip(zeros).take(8).filter_map(|digit| char::from_digit(digit.into(), 16)).collect()
+    format!("{:08x}", significant_number(bytes))
+}
+
+/// The first eight hexadecimal digits after the leading zeros, or else the last eight.
+pub(super) fn significant_number(bytes: &[u8; 32]) -> u32 {
+    let last_start = bytes.len() - size_of::<u64>();
+    let start = bytes.iter().take(last_start).take_while(|byte| **byte == 0).count();
+    let window = bytes[start..].first_chunk().map_or(0, |window| u64::from_be_bytes(*window));
+
+    let zeros = (window.leading_zeros() / 4).min(8);
+    (window >> (32 - 4 * zeros)) as u32
 }
 
 #[inline]

@@ -60,7 +60,7 @@ pub const SNAPSHOT_DEPTH: u64 = 64;
 /// Snapshots that are kept. A download has this many intervals of time until its snapshot disappears.
 pub const SNAPSHOTS: u64 = 3;
 
-/// Unvalidated headers that are stored to find a snapshot: a chain of this length can be joined with one. They take 200 MB.
+/// Unvalidated headers that are stored to find a snapshot, besides those of the best branch. They take 200 MB.
 pub const SNAPSHOT_HEADERS: usize = 500_000;
 
 /// States of the last validated blocks that are kept. Deeper forks replay blocks from a checkpoint.

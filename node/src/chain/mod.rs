@@ -21,6 +21,7 @@ mod shared;
 mod spec;
 mod state;
 mod transaction;
+mod undo;
 mod validate;
 
 pub use block::{Block, Header, transaction_root};

@@ -37,6 +37,11 @@ impl Path {
         (self.blocks.get(position) == Some(&index)).then_some(position)
     }
 
+    pub(super) fn at_height(&self, tree: &Tree, height: u64) -> Option<Index> {
+        let position = height.checked_sub(tree.height(self.first()))?;
+        self.blocks.get(usize::try_from(position).ok()?).copied()
+    }
+
     fn has_wanted(&self, tree: &Tree, threshold: &Threshold) -> bool {
         threshold.wanted.iter().any(|wanted| self.position(tree, *wanted).is_some())
     }
@@ -140,6 +145,12 @@ impl Branch<'_> {
     /// Its last header.
     pub fn tip(&self) -> Tip {
         self.ledger.tree.tip(self.path.last())
+    }
+
+    /// The number of its blocks at or below a height.
+    pub(super) fn len_up_to(&self, height: u64) -> usize {
+        let above = self.tip().height.saturating_sub(height);
+        self.path.blocks.len().saturating_sub(usize::try_from(above).unwrap_or(usize::MAX))
     }
 
     /// Whether it has a block that a protocol has named. Any peer may have that one without announcing it.
@@ -246,7 +257,8 @@ impl Ledger {
     /// Whether unvalidated headers or branches exceed `1 / divisor` of their limit, so that the caller should
     /// [`prune`](Ledger::prune).
     pub fn exceeds_limit(&self, divisor: usize) -> bool {
-        self.tree.unvalidated_len() > self.header_limit / divisor || self.paths.0.len() > BRANCHES / divisor
+        self.tree.unvalidated_len() > self.header_limit / divisor + self.exempt_headers()
+            || self.paths.0.len() > BRANCHES / divisor
     }
 
     /// Removes unvalidated blocks, except the ancestors of `offered` and of wanted blocks, and those that can be validated immediately.
@@ -254,11 +266,24 @@ impl Ledger {
         if self.tree.unvalidated_len() == 0 {
             return;
         }
+
+        // This runs every second, and during the download of a long chain there is usually nothing to remove.
+        let offered: Vec<Index> =
+            offered.into_iter().chain(self.choice.wanted.iter().copied()).filter_map(|id| self.tree.find(&id)).collect();
+        if let [path] = &self.paths.0[..]
+            && path.blocks.len() == self.tree.unvalidated_len()
+            && offered.contains(&path.last())
+            && !self.tree.get(path.first()).stored
+            && path.is_worth_keeping(&self.tree, &self.threshold())
+        {
+            return;
+        }
+
         let mut keep: BTreeSet<Index> = self.job.into_iter().collect();
         for path in self.paths.iter() {
             keep.extend(path.blocks().take_while(|index| self.tree.get(*index).has_body()));
         }
-        for last in offered.into_iter().chain(self.choice.wanted.iter().copied()).filter_map(|id| self.tree.find(&id)) {
+        for last in offered {
             for index in self.tree.back_from(last).take_while(|index| !self.tree.get(*index).validated) {
                 if !keep.insert(index) {
                     break;

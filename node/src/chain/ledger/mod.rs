@@ -12,15 +12,19 @@
 //! | `branches` | unvalidated blocks that may lead to a better tip |
 //! | `bodies` | bodies in memory, and their limits |
 //! | `validation` | checks headers, creates validation jobs, and moves the tip |
+//! | `rewind` | undoes blocks to find the state at a fork |
 //! | `snapshot` | states of recent blocks, and the start from a downloaded one |
+//! | `history` | the blocks that may concern an account |
 //! | `requests` | the times of blocks that are mined on request |
 
 mod bodies;
 mod branches;
 mod finality;
 mod fork_choice;
+mod history;
 mod requests;
 mod restart;
+mod rewind;
 mod snapshot;
 mod tree;
 mod validation;
@@ -168,6 +172,8 @@ pub struct Ledger {
     state: State,
     states: States,
     replay: Replay,
+    /// The last block that couldn't be undone.
+    irreversible: Option<Index>,
     bodies: Bodies,
     /// Bodies requested from the store for a validation. Those that have arrived stay in memory until then.
     loads: BTreeSet<Index>,
@@ -177,6 +183,8 @@ pub struct Ledger {
     first_block: u64,
     /// Limit of headers of blocks that are not validated.
     header_limit: usize,
+    /// Headers of the best branch up to this height don't count against that limit.
+    exempt_height: u64,
     choice: ForkChoice,
 }
 
@@ -205,11 +213,13 @@ impl Ledger {
             states: States::new(state.clone()),
             state,
             replay: Replay::default(),
+            irreversible: None,
             bodies: Bodies::new(MAX_BODIES, MAX_BODY_BYTES),
             loads: BTreeSet::new(),
             job: None,
             first_block: 1,
             header_limit: UNVALIDATED_HEADERS,
+            exempt_height: 0,
             choice: ForkChoice::default(),
         };
         ledger.keep_body(GENESIS, Arc::new(genesis));
@@ -246,6 +256,11 @@ impl Ledger {
         self.tree.find(id).map(|index| &self.tree.get(index).header)
     }
 
+    /// The blocks on any branch whose [short id](BlockId::short) is this number, in the order of their arrival.
+    pub fn with_short_id(&self, short: u32) -> Vec<BlockId> {
+        self.tree.with_short_id(short).into_iter().map(|index| self.tree.get(index).id).collect()
+    }
+
     /// Total work of the chain up to this block.
     pub fn work(&self, id: &BlockId) -> Option<u128> {
         self.tree.find(id).map(|index| self.tree.get(index).work)
@@ -278,7 +293,7 @@ impl Ledger {
 
     /// The last blocks of all known branches, the main chain included, the heaviest first.
     pub fn branch_tips(&self) -> Vec<Tip> {
-        let mut tips: Vec<Tip> = self.tree.leaves().map(|index| self.tree.tip(index)).collect();
+        let mut tips: Vec<Tip> = self.tree.leaves(&self.main).map(|index| self.tree.tip(index)).collect();
         tips.shared_sort_by_key(|tip| (Reverse(tip.work), tip.id));
         tips
     }
@@ -297,11 +312,19 @@ impl Ledger {
     /// `last` is unknown.
     pub fn locator(&self, last: &BlockId) -> Vec<BlockId> {
         let last = self.tree.find(last).unwrap_or(self.main.last());
-        let branch: Vec<Index> = self.tree.back_from(last).take_while(|index| !self.main.contains(&self.tree, *index)).collect();
-        let top = self.tree.height(last);
-        let at = |height: u64| branch.get((top - height) as usize).copied().or_else(|| self.main.at(height));
+
+        // A path may have the headers of a whole chain, and finds them by height. Only the blocks below it are walked.
+        let path = self.paths.iter().find(|path| path.position(&self.tree, last).is_some());
+        let below_path = path.map_or(last, |path| self.tree.get(path.first()).parent);
+        let side: Vec<Index> =
+            self.tree.back_from(below_path).take_while(|index| !self.main.contains(&self.tree, *index)).collect();
+        let at = |height: u64| match self.tree.height(below_path).checked_sub(height) {
+            Some(depth) => side.get(depth as usize).copied().or_else(|| self.main.at(height)),
+            None => path?.at_height(&self.tree, height),
+        };
+
         let mut ids = Vec::new();
-        let (mut height, mut step) = (top, 1u64);
+        let (mut height, mut step) = (self.tree.height(last), 1u64);
         while height > 0 && ids.len() < MAX_LOCATOR - 1 {
             ids.extend(at(height).map(|index| self.tree.get(index).id));
             if ids.len() >= LOCATOR_DENSE {

@@ -16,15 +16,16 @@ impl Ledger {
     /// Restores a ledger from a store. The ancestors of the tip were validated, or a snapshot made that unnecessary.
     ///
     /// Checks that the headers form a tree and the states belong to their blocks, but not the rules for headers. Only the states of
-    /// genesis, tip and snapshot are available, so a reorg shortly afterwards may replay many blocks.
+    /// genesis, tip and snapshot are available, so a deeper reorg shortly afterwards begins by undoing blocks.
     pub fn restore(spec: Arc<ChainSpec>, stored: Stored) -> Result<Self, RestoreError> {
         Self::new(spec).with_stored(stored)
     }
 
     /// [`Ledger::restore`] for a ledger that has only the genesis block.
-    pub(crate) fn with_stored(self, mut stored: Stored) -> Result<Self, RestoreError> {
+    pub(crate) fn with_stored(mut self, mut stored: Stored) -> Result<Self, RestoreError> {
         let headers = std::mem::take(&mut stored.headers);
-        self.with_headers(headers.into_iter().map(|header| (header.id(), header)), &stored)
+        self.tree.reserve(headers.len());
+        self.with_headers(drain_and_shrink(headers).map(|header| (header.id(), header)), &stored)
     }
 
     /// The same with headers whose ids are known, in place of the stored ones.
@@ -77,7 +78,7 @@ impl Ledger {
         }
         let in_memory: Vec<_> = self.bodies.indexes().filter(|index| *index != GENESIS).collect();
         in_memory.into_iter().for_each(|index| self.drop_body(index));
-        (self.job, self.replay, self.loads) = Default::default();
+        (self.job, self.replay, self.irreversible, self.loads) = Default::default();
         (self.paths, self.choice) = (Paths::default(), ForkChoice::default());
         self.prune([]);
         if self.tree.without_body(GENESIS..=usize::MAX, true).next().is_some() {
@@ -122,4 +123,16 @@ impl Ledger {
         }
         self.shrink_bodies();
     }
+}
+
+/// Yields headers in their order and frees their memory on the way, so that a long chain is never in memory twice.
+fn drain_and_shrink(mut headers: Vec<Header>) -> impl Iterator<Item = Header> {
+    headers.reverse();
+    let step = headers.len() / 32;
+    std::iter::from_fn(move || {
+        if headers.capacity() - headers.len() > step {
+            headers.shrink_to_fit();
+        }
+        headers.pop()
+    })
 }

@@ -32,19 +32,35 @@ impl Ledger {
     /// to become final.
     pub fn snapshot_to_download(&self) -> Option<Tip> {
         let best = self.best_header();
-        let height = snapshot_height(best.height).filter(|height| *height > self.tip().height)?;
+        let height = snapshot_height(best.height)?;
         let index = self.tree.back_from(self.tree.find(&best.id)?).find(|index| self.tree.height(*index) == height)?;
-        (!self.skips_wanted(index)).then(|| self.tree.tip(index))
+        self.may_start_from(index).then(|| self.tree.tip(index))
+    }
+
+    /// The block may have less work than the tip if it leads to a better one. Otherwise a node that can't undo its own branch would have
+    /// to wait for the next snapshot.
+    fn may_start_from(&self, index: Index) -> bool {
+        let is_better = |index| self.is_better(index, self.main.last());
+        let leads_to_better = self.paths.iter().any(|path| path.position(&self.tree, index).is_some() && is_better(path.last()));
+        (is_better(index) || leads_to_better) && !self.skips_wanted(index)
     }
 
     /// Raises the limit of headers while the node looks for a snapshot, which needs the headers of the whole chain.
     pub fn set_snapshot_search(&mut self, active: bool) {
+        // If no snapshot was found, the headers that have arrived stay, and their blocks are downloaded.
+        self.exempt_height = if active { u64::MAX } else { self.exempt_height.min(self.best_header().height) };
         self.header_limit = if active { SNAPSHOT_HEADERS } else { UNVALIDATED_HEADERS };
     }
 
     /// Limit of headers of blocks that are not validated.
     pub fn header_limit(&self) -> usize {
-        self.header_limit
+        self.header_limit + self.exempt_headers()
+    }
+
+    /// The best branch may have any length while the node looks for a snapshot. That gives an attacker nothing new: whoever can make up
+    /// the heaviest chain of headers can make empty blocks for them, and a node that validates those keeps their headers too.
+    pub(super) fn exempt_headers(&self) -> usize {
+        self.best_branch().map_or(0, |branch| branch.len_up_to(self.exempt_height))
     }
 
     /// Continues from a downloaded state. Its block becomes the tip without a validation of the blocks before it, which can be
@@ -53,7 +69,7 @@ impl Ledger {
     pub fn start_from(&mut self, id: &BlockId, state: State) -> bool {
         let Some(index) = self.tree.find(id) else { return false };
         let entry = self.tree.get(index);
-        if !self.is_better(index, self.main.last()) || self.skips_wanted(index) || entry.header.state_root != state.root() {
+        if !self.may_start_from(index) || entry.header.state_root != state.root() {
             return false;
         }
         let height = entry.header.height;
@@ -161,6 +177,10 @@ impl States {
 
     pub(super) fn get(&self, index: Index) -> Option<&State> {
         self.entries.get(&index).map(|entry| &entry.state)
+    }
+
+    pub(super) fn indexes(&self) -> impl Iterator<Item = Index> {
+        self.entries.keys().copied()
     }
 
     /// Adds the state after a block with this number of transactions.

@@ -3,9 +3,10 @@
 //! A node keeps every header for as long as it runs, so each byte here is memory that grows with the chain. The headers lie side by
 //! side in one vector, and whatever is quick to compute from them isn't stored.
 
+use crate::chain::ids::significant_number;
 use crate::chain::limits::{MAX_STREAMS, MEDIAN_SPAN};
 use crate::chain::{BlockId, Header, Tip};
-use crate::util::id_suffix;
+use crate::shared_sort::SharedSort;
 use hashbrown::HashTable;
 use std::collections::BTreeSet;
 use std::ops::RangeInclusive;
@@ -62,7 +63,7 @@ pub(super) struct Tree {
     /// For each entry, the last block of each stream up to and including it; genesis if there is none. A chain with a single stream
     /// doesn't need it.
     last_of_streams: Option<Vec<[Index; MAX_STREAMS]>>,
-    /// Finds an index by the [suffix](id_suffix) of its id, which is a hash already. Nothing depends on its order.
+    /// Finds an index by the [short form](BlockId::short) of its id, which is what users type. Nothing depends on its order.
     by_id: HashTable<Index>,
     next: Index,
     /// Blocks that are neither validated nor stored. Their number is limited by [`Tree::prune`], since peers can add any number
@@ -105,7 +106,16 @@ fn position_of_kept(indexes: &[Index], index: Index) -> usize {
 
 /// The hash under which [`Tree::by_id`] files an index.
 fn hash_of(entries: &[TreeNode], indexes: &[Index], index: Index) -> u64 {
-    id_suffix(&entries[position_of_kept(indexes, index)].id.0)
+    hash_of_id(&entries[position_of_kept(indexes, index)].id)
+}
+
+fn hash_of_id(id: &BlockId) -> u64 {
+    hash_of_short_id(significant_number(&id.0))
+}
+
+/// A short id is random already, but the table also reads the highest bits of a hash.
+fn hash_of_short_id(short: u32) -> u64 {
+    u64::from(short) << 32 | u64::from(short)
 }
 
 /// Removes the items at these positions, which are sorted. The items before the first one aren't touched.
@@ -138,6 +148,14 @@ impl Tree {
         tree
     }
 
+    /// Makes room for more headers, as much as adding them one by one would. Growing in steps would copy them, and hold both copies.
+    pub(super) fn reserve(&mut self, count: usize) {
+        let more = (self.len() + count).next_power_of_two() - self.len();
+        self.entries.reserve_exact(more);
+        self.indexes.reserve_exact(more);
+        self.by_id.reserve(count, |index| hash_of(&self.entries, &self.indexes, *index));
+    }
+
     /// Adds a header that is not in the tree yet.
     pub(super) fn insert(&mut self, id: BlockId, header: Header, parent: Index) -> Index {
         let index = self.next;
@@ -167,7 +185,7 @@ impl Tree {
             all.push(own);
         }
 
-        self.by_id.insert_unique(id_suffix(&id.0), index, |index| hash_of(&self.entries, &self.indexes, *index));
+        self.by_id.insert_unique(hash_of_id(&id), index, |index| hash_of(&self.entries, &self.indexes, *index));
         self.unvalidated.insert(index);
         self.without_body.insert(index);
         self.wanted.insert(index);
@@ -186,8 +204,16 @@ impl Tree {
         let newest = self.all().rev().take(NEWEST).find(|(_, entry)| entry.id == *id);
         match newest {
             Some((index, _)) => Some(index),
-            None => self.by_id.find(id_suffix(&id.0), |index| self.get(*index).id == *id).copied(),
+            None => self.by_id.find(hash_of_id(id), |index| self.get(*index).id == *id).copied(),
         }
+    }
+
+    /// In the order of arrival.
+    pub(super) fn with_short_id(&self, short: u32) -> Vec<Index> {
+        let candidates = self.by_id.iter_hash(hash_of_short_id(short)).copied();
+        let mut found: Vec<Index> = candidates.filter(|index| significant_number(&self.get(*index).id.0) == short).collect();
+        found.shared_sort();
+        found
     }
 
     fn all(&self) -> impl DoubleEndedIterator<Item = (Index, &TreeNode)> {
@@ -227,7 +253,7 @@ impl Tree {
             self.unvalidated.remove(index);
             self.without_body.remove(index);
             self.wanted.remove(index);
-            if let Ok(slot) = self.by_id.find_entry(id_suffix(&self.entries[*position].id.0), |other| other == index) {
+            if let Ok(slot) = self.by_id.find_entry(hash_of_id(&self.entries[*position].id), |other| other == index) {
                 slot.remove();
             }
         }
@@ -289,10 +315,11 @@ impl Tree {
         found
     }
 
-    /// Blocks without descendants.
-    pub(super) fn leaves(&self) -> impl Iterator<Item = Index> + '_ {
-        let parents: BTreeSet<Index> = self.entries.iter().skip(1).map(|entry| entry.parent).collect();
-        self.indexes.iter().copied().filter(move |index| !parents.contains(index))
+    /// Blocks without descendants. Only the last one of `main` can be among them.
+    pub(super) fn leaves(&self, main: &Chain) -> impl Iterator<Item = Index> {
+        let beside = self.beside(main);
+        let parents: BTreeSet<Index> = beside.iter().map(|index| self.get(*index).parent).collect();
+        beside.into_iter().chain([main.last()]).filter(move |index| !parents.contains(index))
     }
 
     /// The blocks that have arrived after this one, parents first.

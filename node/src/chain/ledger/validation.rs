@@ -70,20 +70,23 @@ impl Ledger {
             return need;
         }
         for position in self.paths.heaviest_first(&self.tree) {
-            let path = self.paths.get(position);
-            let first = path.first();
+            let first = self.paths.get(position).first();
             if !self.tree.get(first).has_body() {
                 continue;
             }
             let parent = self.tree.get(first).parent;
-            let need = if self.states.get(parent).is_some() {
-                let blocks = path.blocks().take(VALIDATION_BATCH).collect();
-                self.validate_or_load(blocks)
-            } else {
-                self.replay_to(parent)
-            };
-            if let Some(need) = need {
+            if self.states.get(parent).is_none()
+                && let Some(need) = self.replay_to(parent)
+            {
                 return need;
+            }
+
+            // Blocks that were undone may have led to that state just now.
+            if self.states.get(parent).is_some() {
+                let blocks = self.paths.get(position).blocks().take(VALIDATION_BATCH).collect();
+                if let Some(need) = self.validate_or_load(blocks) {
+                    return need;
+                }
             }
         }
         Need::Nothing
@@ -92,6 +95,10 @@ impl Ledger {
     /// The next step toward the state after `last`, starting from the nearest state that is kept. `None` if a body is missing.
     fn replay_to(&mut self, last: Index) -> Option<Need> {
         if self.replay.last != last || self.replay.blocks.is_empty() {
+            if let Some(need) = self.rewind_for(last) {
+                return Some(need);
+            }
+
             let blocks = self.tree.back_from(last).take_while(|index| self.states.get(*index).is_none());
             let mut blocks: VecDeque<Index> = blocks.collect();
             blocks.make_contiguous().reverse();
@@ -114,7 +121,12 @@ impl Ledger {
             let following = self.following(&blocks[1..]);
             return Some(Need::Validate(ValidationJob { spec, block, id, parent_state, check_signatures, following }));
         }
-        if !entry.stored {
+        self.load(blocks)
+    }
+
+    /// Loads the bodies of the first of these blocks. `None` if the store lacks the very first.
+    pub(super) fn load(&mut self, blocks: Vec<Index>) -> Option<Need> {
+        if !self.tree.get(*blocks.first()?).stored {
             return None;
         }
         let missing = blocks.into_iter().take(LOAD_BATCH).filter(|index| {
@@ -232,10 +244,10 @@ impl Ledger {
             return;
         }
         let Self { bodies, tree, main, paths, loads, .. } = self;
-        // Validated blocks of a branch that may become the main chain. They are announced then.
-        let parents = paths.iter().map(|path| tree.get(path.first()).parent);
-        let upcoming: BTreeSet<Index> =
-            parents.flat_map(|parent| tree.back_from(parent).take_while(|index| !main.contains(tree, *index))).collect();
+        // Validated blocks of a branch that may become the main chain. They are announced then. No more of them can stay than are in
+        // memory, and going through all would make a long reorg take quadratic time.
+        let validated = |parent| tree.back_from(parent).take_while(|index| !main.contains(tree, *index)).take(bodies.len());
+        let upcoming: BTreeSet<Index> = paths.iter().flat_map(|path| validated(tree.get(path.first()).parent)).collect();
         let eviction = |index: Index, age: u64| -> Eviction {
             let entry = tree.get(index);
             if index == GENESIS || loads.contains(&index) {

@@ -61,6 +61,11 @@ impl State {
         Self { root: self.root.with(0, &keyed(changes)) }
     }
 
+    /// The state without these accounts, as if they had never had a transaction.
+    pub(super) fn without(&self, removed: &[(AccountId, Account)]) -> Self {
+        Self { root: self.root.without(0, &keyed(removed)).unwrap_or_else(|| node::build(0, &[])) }
+    }
+
     /// All accounts, sorted by id. Expensive, since the tree is not in this order.
     pub fn iter(&self) -> impl Iterator<Item = (AccountId, Account)> + use<> {
         self.root.accounts().into_iter()

@@ -130,6 +130,30 @@ impl Node {
         }
     }
 
+    /// The subtree without these accounts, which are sorted by key; `None` if none is left.
+    pub(super) fn without(&self, depth: usize, removed: &[Keyed]) -> Option<Self> {
+        let left = match self {
+            Self::Bucket(old) => {
+                let is_removed = |id: &AccountId| removed.iter().any(|(_, other, _)| other == id);
+                old.accounts.iter().copied().filter(|(id, _)| !is_removed(id)).collect()
+            }
+            Self::Branch(old) => {
+                let mut children = old.children.clone();
+                for part in removed.chunk_by(|a, b| digit(&a.0, depth) == digit(&b.0, depth)) {
+                    let child = &mut children[digit(&part[0].0, depth)];
+                    *child = child.as_ref().and_then(|child| child.without(depth + 1, part));
+                }
+
+                let node = branch(children);
+                if node.len() > BUCKET_ACCOUNTS {
+                    return Some(node);
+                }
+                node.accounts()
+            }
+        };
+        (!left.is_empty()).then(|| bucket(left))
+    }
+
     /// Whether both subtrees contain the same accounts.
     pub(super) fn is_same(&self, other: &Self) -> bool {
         self.hash() == other.hash()

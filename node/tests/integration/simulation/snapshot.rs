@@ -36,11 +36,11 @@ fn network(count: usize, seed: u64) -> (Net, Builder, Box<MemoryStore>) {
     (net, chain, store)
 }
 
-fn joining(peers: &[usize]) -> Config {
+pub(super) fn joining(peers: &[usize]) -> Config {
     Config { sync: Sync { mode: SyncMode::Snapshot, ..Sync::default() }, ..config(peers, false) }
 }
 
-fn height(sim: &Simulation, node: usize) -> u64 {
+pub(super) fn height(sim: &Simulation, node: usize) -> u64 {
     sim.node(node).map_or(0, |node| node.ledger().tip().height)
 }
 
@@ -327,7 +327,7 @@ fn snapshot_is_usable_whatever_a_peer_keeps() {
     }
 }
 
-fn warnings(net: &Net, part: &str) -> usize {
+pub(super) fn warnings(net: &Net, part: &str) -> usize {
     net.count(|event| matches!(event, Event::Warning { text } if text.contains(part)))
 }
 

@@ -1,5 +1,6 @@
 //! Tests of the ledger with a store.
 
+mod long_chains;
 mod reorg;
 mod rules;
 mod store;

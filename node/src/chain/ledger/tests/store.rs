@@ -18,10 +18,10 @@ fn ledger_is_restored_from_stored_headers() {
     let mut node = Node { ledger, store: stored.clone(), connected: Vec::new(), loads: 0, replays: 0 };
     node.run();
     assert!(node.connected.is_empty() && node.loads == 0);
-    // A reorg replays from genesis.
+    // A reorg undoes blocks, and replays none.
     node.add(&b.blocks[31..]);
     assert_eq!(node.ledger.tip().id, b.tip());
-    assert_eq!((node.replays, node.reorgs().len()), (30, 1));
+    assert_eq!((node.replays, node.reorgs().len()), (0, 1));
 
     // Stored blocks of a heavier branch are validated.
     let all = [headers(&a.blocks[1..]), headers(&b.blocks[31..])].concat();
