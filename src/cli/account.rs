@@ -5,7 +5,7 @@
 use super::remote::{RemoteArguments, with_client};
 use crate::error::CliError;
 use crate::output::{write_stderr, write_stdout};
-use crate::rpc::{HistoryEntry, PaymentInfo};
+use crate::rpc::{AccountInfo, HistoryEntry, PaymentInfo};
 use crate::wallet::{Receiver, WalletFile, are_different, warn_of_lag};
 use rumormill_node::chain::AccountId;
 use rumormill_node::small_set::SmallSet;
@@ -79,6 +79,32 @@ pub(super) fn balance(arguments: &AccountArguments) -> Result<ExitCode, CliError
     })
 }
 
+/// An account as it was before the entries of its history that have been read. Once it is empty, older blocks needn't be searched.
+#[derive(Debug, PartialEq, Eq)]
+struct Unexplained {
+    balance: i128,
+    payments: i128,
+}
+
+impl Unexplained {
+    fn of(account: &AccountInfo) -> Self {
+        Self { balance: account.balance.into(), payments: account.transfers.into() }
+    }
+
+    fn subtract(&mut self, entry: &HistoryEntry) {
+        if entry.kind == "sent" {
+            self.balance += i128::from(entry.amount) + i128::from(entry.fee);
+            self.payments -= 1;
+        } else {
+            self.balance -= i128::from(entry.amount);
+        }
+    }
+
+    const fn is_nothing(&self) -> bool {
+        self.balance == 0 && self.payments == 0
+    }
+}
+
 /// Prints the whole history, as it arrives.
 pub(super) fn history(HistoryArguments { all, account: arguments }: &HistoryArguments) -> Result<ExitCode, CliError> {
     let typed = Receiver::or_wallet(arguments.account.as_ref(), &arguments.file)?;
@@ -90,17 +116,26 @@ pub(super) fn history(HistoryArguments { all, account: arguments }: &HistoryArgu
             write_stdout(&if arguments.json { format!("{}\n", json!(payment)) } else { unconfirmed_line(payment, &id) });
         }
         let shows_ids = *all || io::stdout().is_terminal();
-        let (mut before, mut first_block) = (None, 0);
+
+        let earlier = Unexplained::of(&client.chain_account(&id).await?);
+        let mut part = client.chain_history(&id, None).await?;
+        let mut unexplained = Unexplained::of(&client.chain_account(&id).await?);
+        // Otherwise a block has changed the account, and the first page may or may not include that one.
+        let may_stop_early = unexplained == earlier;
+
+        let mut first_block = 0;
         loop {
-            let part = client.chain_history(&id, before).await?;
             for entry in &part.entries {
                 write_stdout(&if arguments.json { format!("{}\n", json!(entry)) } else { confirmed_line(entry, &id, shows_ids) });
+                unexplained.subtract(entry);
             }
-            (before, first_block) = (part.next, first_block.max(part.first_block));
-            if before.is_none() {
+            first_block = first_block.max(part.first_block);
+            if part.next.is_none() || (may_stop_early && unexplained.is_nothing()) {
                 break;
             }
+            part = client.chain_history(&id, part.next).await?;
         }
+
         if !all {
             print_notes(unconfirmed);
         }
@@ -162,4 +197,25 @@ fn line(place: &str, kind: &str, (amount, fee): (u64, u64), account: &str, detai
     let amount = format!("{sign}{}", format::coins(amount));
     let fee = if fee > 0 { format!(", fee {}", format::coins(fee)) } else { String::new() };
     sanitize(&format!("{place:>8}  {kind:<8} {amount:>14}  {account}{fee}{details}")) + "\n"
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn entry(kind: &str, amount: u64, fee: u64) -> HistoryEntry {
+        HistoryEntry { height: 1, time: 0, kind: kind.to_owned(), amount, fee, other_account: String::new(), id: String::new() }
+    }
+
+    #[test]
+    fn account_that_was_emptied_is_explained_only_by_its_first_entry() {
+        let mut unexplained = Unexplained { balance: 7, payments: 1 };
+        for later in [entry("received", 7, 0), entry("sent", 48, 2)] {
+            unexplained.subtract(&later);
+            assert!(!unexplained.is_nothing(), "{unexplained:?}");
+        }
+
+        unexplained.subtract(&entry("mined", 50, 0));
+        assert!(unexplained.is_nothing());
+    }
 }

@@ -5,7 +5,9 @@ use super::short_ids::{self, is_short_id};
 use super::{Call, NoParameters, Registry, RpcError, nonces, payments};
 use crate::rpc::examples;
 use crate::rpc::limits::{ENTRIES, SEARCHED_BLOCKS};
-use rumormill_node::chain::{AccountId, Block, BlockId, ChainSpec, Header, Payment, Signature, Tip, Transaction, Transfer, TxId};
+use rumormill_node::chain::{
+    AccountId, Block, BlockId, ChainSpec, Header, Ledger, Payment, Signature, Tip, Transaction, Transfer, TxId,
+};
 use rumormill_node::net::NodeClient;
 use rumormill_node::proto::State;
 use rumormill_node::shared_sort::SharedSort;
@@ -270,32 +272,44 @@ pub(super) async fn find_in_blocks(client: &NodeClient, tip: u64, id: &TxId) -> 
     Ok(None)
 }
 
-/// The last blocks of the main chain below a height, the highest first, up to [`SEARCHED_BLOCKS`].
+/// Blocks of the main chain, the highest first, up to [`SEARCHED_BLOCKS`].
 pub(super) struct Blocks<'a> {
     client: &'a NodeClient,
-    /// The height of the last block that was read.
-    next: u64,
-    /// The blocks below it, lowest first, with their bodies if those are in memory. They are of one moment, so a reorg cannot mix
-    /// two branches.
-    unread: Vec<Option<(BlockId, Option<Arc<Block>>)>>,
+    /// Lowest first. They are of one moment, so a reorg cannot mix two branches.
+    unread: Vec<Listed>,
+    /// The highest block that is beyond the limit.
+    first_unlisted: Option<u64>,
+}
+
+struct Listed {
+    height: u64,
+    id: BlockId,
+    /// If it is in memory.
+    body: Option<Arc<Block>>,
 }
 
 impl<'a> Blocks<'a> {
+    /// The last ones below a height.
     pub(super) async fn below(client: &'a NodeClient, height: u64) -> Result<Self, RpcError> {
         let list = move |state: &State| {
-            let block = |height| state.ledger().at_height(height).map(|id| (id, state.ledger().body(&id)));
-            (height.saturating_sub(SEARCHED_BLOCKS)..height).map(block).collect()
+            let ledger = state.ledger();
+            let heights = (0..height.min(ledger.tip().height + 1)).rev();
+            list(ledger, heights.filter_map(|height| Some((height, ledger.at_height(height)?))))
         };
-        Ok(Self { client, next: height, unread: client.query(list).await? })
+        let (unread, first_unlisted) = client.query(list).await?;
+        Ok(Self { client, unread, first_unlisted })
+    }
+
+    /// The last ones below a height that may change an account.
+    async fn concerning(client: &'a NodeClient, account: AccountId, height: u64) -> Result<Self, RpcError> {
+        let list = move |state: &State| list(state.ledger(), state.ledger().blocks_concerning(account, height));
+        let (unread, first_unlisted) = client.query(list).await?;
+        Ok(Self { client, unread, first_unlisted })
     }
 
     pub(super) async fn next(&mut self) -> Result<Option<Arc<Block>>, RpcError> {
-        while let Some(listed) = self.unread.pop() {
-            self.next -= 1;
-            let block = match listed {
-                Some((id, None)) => self.client.block(id).await?,
-                listed => listed.and_then(|(_, body)| body),
-            };
+        while let Some(Listed { id, body, .. }) = self.unread.pop() {
+            let block = if body.is_some() { body } else { self.client.block(id).await? };
             // A node that started from a snapshot, or keeps recent blocks only, lacks some.
             if block.is_some() {
                 return Ok(block);
@@ -303,6 +317,19 @@ impl<'a> Blocks<'a> {
         }
         Ok(None)
     }
+
+    /// The height below which the blocks that weren't read begin, if there are any.
+    fn rest(&self) -> Option<u64> {
+        self.unread.last().map(|listed| listed.height).or(self.first_unlisted).map(|height| height + 1)
+    }
+}
+
+/// The fields of [`Blocks`] for these heights and ids, of which the highest comes first.
+fn list(ledger: &Ledger, mut blocks: impl Iterator<Item = (u64, BlockId)>) -> (Vec<Listed>, Option<u64>) {
+    let within_limit = blocks.by_ref().take(SEARCHED_BLOCKS as usize);
+    let mut listed: Vec<Listed> = within_limit.map(|(height, id)| Listed { height, id, body: ledger.body(&id) }).collect();
+    listed.reverse();
+    (listed, blocks.next().map(|(height, _)| height))
 }
 
 #[derive(Deserialize, JsonSchema)]
@@ -350,9 +377,8 @@ async fn history(call: Call<HistoryQuery>) -> Result<History, RpcError> {
     let client = call.any_client()?;
     let account = call.account(&call.parameters.account).await?;
     let before = call.parameters.before;
-    let (tip, spec) = client.query(|state| (state.ledger().tip().height, Arc::clone(state.ledger().spec()))).await?;
-    let first_before = client.query(|state| state.ledger().first_block()).await?;
-    let mut blocks = Blocks::below(&client, before.unwrap_or(u64::MAX).min(tip + 1)).await?;
+    let (first_before, spec) = client.query(|state| (state.ledger().first_block(), Arc::clone(state.ledger().spec()))).await?;
+    let mut blocks = Blocks::concerning(&client, account, before.unwrap_or(u64::MAX)).await?;
     let mut entries = Vec::new();
     while entries.len() < ENTRIES
         && let Some(block) = blocks.next().await?
@@ -361,7 +387,7 @@ async fn history(call: Call<HistoryQuery>) -> Result<History, RpcError> {
     }
     // The download of old blocks lowers it meanwhile, and pruning raises it.
     let first_block = first_before.max(client.query(|state| state.ledger().first_block()).await?);
-    Ok(History { entries, next: Some(blocks.next).filter(|next| *next > 0), first_block })
+    Ok(History { entries, next: blocks.rest(), first_block })
 }
 
 /// What a block changes in an account.

@@ -4,7 +4,7 @@ use super::RpcError;
 use super::chain::Blocks;
 use super::parameters::abbreviated;
 use crate::rpc::limits::{ENTRIES, SHORT_ID_DIGITS};
-use rumormill_node::chain::{AccountId, BlockId, Hash256, TxId};
+use rumormill_node::chain::{AccountId, BlockId, Hash256, Ledger, TxId};
 use rumormill_node::net::NodeClient;
 use rumormill_node::proto::State;
 use rumormill_node::shared_sort::SharedSort;
@@ -74,25 +74,34 @@ pub(super) async fn block(client: &NodeClient, text: &str) -> Result<Option<Bloc
     }
 
     let mut search = Search::new(text);
+    let short = text.trim_start_matches('0').get(..SHORT_ID_DIGITS).and_then(|short| u32::from_str_radix(short, 16).ok());
     let query = client.query(move |state: &State| {
         let ledger = state.ledger();
-        for height in 0..=ledger.tip().height {
-            if let Some(id) = ledger.at_height(height) {
-                search.offer(id.0);
-            }
-        }
-        for tip in ledger.branch_tips() {
-            let mut id = tip.id;
-            while let Some(header) = ledger.header(&id)
-                && ledger.at_height(header.height) != Some(id)
-            {
-                search.offer(id.0);
-                id = header.parent;
-            }
+        let candidates = match short {
+            Some(short) => ledger.with_short_id(short),
+            // Leading zeros have taken the place of digits that the index needs.
+            None => all_blocks(ledger),
+        };
+        for id in candidates {
+            search.offer(id.0);
         }
         search.found
     });
     Ok(the_only(text, &query.await?)?.map(BlockId))
+}
+
+fn all_blocks(ledger: &Ledger) -> Vec<BlockId> {
+    let mut ids: Vec<BlockId> = (0..=ledger.tip().height).filter_map(|height| ledger.at_height(height)).collect();
+    for tip in ledger.branch_tips() {
+        let mut id = tip.id;
+        while let Some(header) = ledger.header(&id)
+            && ledger.at_height(header.height) != Some(id)
+        {
+            ids.push(id);
+            id = header.parent;
+        }
+    }
+    ids
 }
 
 /// Searches `known`, the accounts on the chain, and those that pending payments will create.
