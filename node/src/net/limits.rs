@@ -25,6 +25,8 @@ pub const STATE_SHUTDOWN: Duration = Duration::from_millis(1_500);
 pub const CONNECTION_SHUTDOWN: Duration = Duration::from_millis(1_500);
 /// How long the store may take to commit its queue after that.
 pub const STORE_SHUTDOWN: Duration = Duration::from_millis(1_900);
+/// The same after a start from a snapshot, because one commit then stores the headers of the whole chain. `rumormill stop` waits a minute.
+pub(super) const SNAPSHOT_SHUTDOWN: Duration = Duration::from_secs(50);
 
 /// Longest ciphertext of a record, in bytes: its length has 16 bits (Noise specification, section 3).
 pub const MAX_RECORD: usize = 65_535;
@@ -154,7 +156,7 @@ pub const MINING_TIME: Duration = Duration::from_secs(1);
 
 // A port mapping is removed while the state machine shuts down.
 const _: () = assert!(VALIDATION_SHUTDOWN.as_millis() + UNMAP_TIMEOUT.as_millis() < STATE_SHUTDOWN.as_millis());
-// `Node::stop` takes at most 5 s.
+// `Node::stop` takes at most 5 s, unless it waits for a snapshot.
 const _: () = assert!(STATE_SHUTDOWN.as_millis() + CONNECTION_SHUTDOWN.as_millis() + STORE_SHUTDOWN.as_millis() < 5_000);
 
 /// Bytes on their way in one direction of a QUIC connection: enough for 10 MiB/s with a round trip of 100 ms.

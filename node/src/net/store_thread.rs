@@ -1,7 +1,7 @@
 //! The thread that owns the store: writes waiting blocks in one commit, then the address book.
 
 use super::StopError;
-use super::limits::STORE_BATCH;
+use super::limits::{SNAPSHOT_SHUTDOWN, STORE_BATCH, STORE_SHUTDOWN};
 use crate::chain::{Block, BlockId};
 use crate::proto::Input;
 use crate::store::{AddressFile, Batch, DataDirectory, SavedAddresses, Store, WriteQueue};
@@ -35,6 +35,8 @@ pub(super) struct StoreThread {
     requests: Sender<StoreRequest>,
     abandoned: Arc<AtomicBool>,
     finished: oneshot::Receiver<Result<(), StopError>>,
+    /// Whether it has been sent the headers before a snapshot.
+    has_snapshot: AtomicBool,
 }
 
 impl StoreThread {
@@ -49,16 +51,29 @@ impl StoreThread {
             // Fails if the driver was dropped.
             let _ = finish.send(result);
         })?;
-        Ok(Self { requests: sender, abandoned, finished })
+        Ok(Self { requests: sender, abandoned, finished, has_snapshot: AtomicBool::new(false) })
     }
 
     pub(super) fn request(&self, request: StoreRequest) {
+        if matches!(&request, StoreRequest::Store(batch) if !batch.headers.is_empty()) {
+            self.has_snapshot.store(true, Ordering::Relaxed);
+        }
+
         // Fails only if the thread has panicked, which `finish` reports.
         let _ = self.requests.send(request);
     }
 
-    /// Waits until the queue is committed and the store closed.
-    pub(super) async fn finish(self) -> Result<(), StopError> {
+    /// Waits for a limited time until the queue is committed and the store closed.
+    pub(super) async fn finish_in_time(self) -> Result<(), StopError> {
+        let limit = if self.has_snapshot.load(Ordering::Relaxed) { SNAPSHOT_SHUTDOWN } else { STORE_SHUTDOWN };
+        tokio::time::timeout(limit, self.finish()).await.unwrap_or_else(|_| {
+            let error = "the disk is too slow. They are downloaded again after the next start";
+            tracing::error!(error);
+            Err(StopError::new(error))
+        })
+    }
+
+    async fn finish(self) -> Result<(), StopError> {
         let Self { requests, finished, .. } = self;
         drop(requests);
         finished.await.unwrap_or_else(|_| Err(StopError::new("the store thread panicked")))
@@ -251,6 +266,32 @@ mod tests {
         assert_eq!(log.commits.last().unwrap().1, blocks[19].id());
         let stored: Vec<_> = results.iter().flat_map(|input| if let Input::Stored(ids) = input { ids } else { vec![] }).collect();
         assert_eq!(stored, blocks.iter().map(|block| block.id()).collect::<Vec<_>>());
+    }
+
+    #[tokio::test]
+    async fn stop_waits_longer_for_the_headers_before_a_snapshot() {
+        let block = &blocks(1)[0];
+        let [usual, with_snapshot] = [fixture(), fixture()];
+        let locks = [Arc::clone(&usual.lock), Arc::clone(&with_snapshot.lock)];
+        let (release, released) = channel::<()>();
+        let (hold, is_held) = channel();
+        let slow_disk = std::thread::spawn(move || {
+            let _held = locks.each_ref().map(|lock| lock.lock().unwrap());
+            hold.send(()).unwrap();
+            released.recv().unwrap();
+        });
+        is_held.recv().unwrap();
+
+        usual.thread.request(StoreRequest::Store(batch(block).into()));
+        with_snapshot.thread.request(StoreRequest::Store(Batch { headers: vec![block.header], ..batch(block) }.into()));
+        let patient = tokio::spawn(with_snapshot.thread.finish_in_time());
+        tokio::task::yield_now().await;
+        assert!(usual.thread.finish_in_time().await.is_err());
+
+        tokio::time::sleep(Duration::from_millis(50)).await;
+        release.send(()).unwrap();
+        assert_eq!(patient.await.unwrap(), Ok(()));
+        slow_disk.join().unwrap();
     }
 
     #[test]

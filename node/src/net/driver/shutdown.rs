@@ -79,10 +79,6 @@ impl Driver {
         }
         self.abort_tasks().await;
         self.publish(Event::Stopped);
-        timeout(STORE_SHUTDOWN, self.store.finish()).await.unwrap_or_else(|_| {
-            let error = "the disk is too slow. They are downloaded again after the next start";
-            tracing::error!(error);
-            Err(StopError::new(error))
-        })
+        self.store.finish_in_time().await
     }
 }

@@ -9,6 +9,7 @@ pub use simulated::SimulatedClients;
 use super::builder::NodeBuilder;
 use super::driver::Request;
 use super::limits::EVENT_BUFFER;
+use super::limits::SNAPSHOT_SHUTDOWN;
 use super::links::LinkTable;
 use super::pause_control::{PauseControl, RunMode};
 use super::tap::SharedCapture;
@@ -26,7 +27,7 @@ use tokio::sync::{mpsc, oneshot};
 use tokio::task::JoinHandle;
 
 /// How long [`Node::stop`] may take. The limits of its steps add up to less.
-const STOP_TIMEOUT: Duration = Duration::from_secs(5);
+const STOP_TIMEOUT: Duration = SNAPSHOT_SHUTDOWN.saturating_add(Duration::from_secs(5));
 
 /// A running node.
 ///
@@ -173,8 +174,8 @@ impl Node {
         self.pause.set_slow_writes(on);
     }
 
-    /// Shuts the node down: disconnects from all peers, stores everything, and frees the port. Takes at most 5 s. A paused node
-    /// resumes first.
+    /// Shuts the node down: disconnects from all peers, stores everything, and frees the port. Takes at most 5 s, or 55 s if
+    /// it is still storing the snapshot that it has started from. A paused node resumes first.
     ///
     /// # Errors
     /// Fails if the last blocks could not be stored.
