@@ -13,7 +13,7 @@ const WANTED_DAYS: u64 = 180;
 /// The highest memory limit, which only a fast chain reaches. Few clusters would give every pod more.
 const MOST_MEMORY: u64 = 4 * GIB;
 
-/// While a node starts, it holds each header twice. The base is enough for a full mempool.
+/// While a node joins from a snapshot, it holds each header twice. The base is enough for a full mempool.
 const MEMORY: Growth = Growth { base: 128 << 20, per_block: 550 };
 /// The base is mostly a week of logs.
 const DISK: Growth = Growth { base: 256 << 20, per_block: 750 };

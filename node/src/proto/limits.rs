@@ -238,8 +238,10 @@ pub const SERVED_RATE: u64 = 64 << 20;
 /// and timestamps cannot be stretched far enough within it to make headers cheap.
 pub const LOW_WORK_SLACK: u128 = 16;
 /// A chain of low work is followed for twice this node's height and this many headers: five messages. An honest chain ends before
-/// that.
+/// that, unless its blocks are much lighter than this node's.
 pub const LOW_WORK_HEADERS: u64 = 10_000;
+/// Headers are cheap if they have less than this share of the chain's initial difficulty, on average.
+pub(super) const CHEAP_HEADER_DIVISOR: u128 = 4;
 
 /// Limit of transactions in the inventory.
 pub const SEEN_IDS: usize = 100_000;

@@ -8,11 +8,11 @@
 use super::Synchronizer;
 use super::headers::{HeaderBatch, Occasion};
 use crate::chain::{Header, Ledger};
-use crate::proto::Misbehavior;
 use crate::proto::context::Context;
-use crate::proto::limits::{LOW_WORK_HEADERS, LOW_WORK_SLACK};
+use crate::proto::limits::{CHEAP_HEADER_DIVISOR, LOW_WORK_HEADERS, LOW_WORK_SLACK};
 use crate::proto::peer_data::{LowWorkChain, PeerSync};
 use crate::proto::peers::Peers;
+use crate::proto::{Direction, Misbehavior};
 use std::collections::VecDeque;
 
 /// What the work of a message's headers allows.
@@ -91,6 +91,22 @@ pub(super) fn judge_weight(ledger: &Ledger, peer: &mut PeerSync, batch: &HeaderB
     }
 }
 
+/// Whether a chain has run on for longer than an honest one would without gaining enough work.
+///
+/// This node may have mined a few very heavy blocks on its own, which only a long chain outweighs. A peer that it has dialed may
+/// therefore go on while its blocks aren't much cheaper than the chain's first ones. The own chain's work still limits their number.
+fn is_too_long(ledger: &Ledger, chain: &LowWorkChain, direction: Direction) -> bool {
+    let fork_height = ledger.header(&chain.fork).map_or(0, |header| header.height);
+    let length = chain.height.saturating_sub(fork_height);
+    if length <= ledger.tip().height.saturating_mul(2).saturating_add(LOW_WORK_HEADERS) {
+        return false;
+    }
+
+    let work = chain.work.saturating_sub(ledger.work(&chain.fork).unwrap_or(0));
+    let usual_work = u128::from(length) * u128::from(ledger.spec().initial_difficulty);
+    direction == Direction::Inbound || work < usual_work / CHEAP_HEADER_DIVISOR
+}
+
 impl Synchronizer {
     /// Continues with the chain that a batch has extended: begins the second pass if it has enough work now, requests more headers, or
     /// refuses it.
@@ -102,8 +118,7 @@ impl Synchronizer {
         mut chain: LowWorkChain,
     ) {
         let connection = batch.from;
-        let fork_height = self.ledger.header(&chain.fork).map_or(0, |header| header.height);
-        let length = chain.height.saturating_sub(fork_height);
+        let Some(direction) = peers.get(&connection).map(|peer| peer.direction) else { return };
         let locator = if chain.work >= least_work(&self.ledger) {
             chain.is_proven = true;
             self.ledger.locator(&chain.fork)
@@ -113,7 +128,7 @@ impl Synchronizer {
                 peer.sync.work = peer.sync.work.min(chain.work);
             }
             return self.schedule(cx, peers);
-        } else if length > self.ledger.tip().height.saturating_mul(2).saturating_add(LOW_WORK_HEADERS) {
+        } else if is_too_long(&self.ledger, &chain, direction) {
             return peers.penalize(cx, connection, Misbehavior::LowWork);
         } else {
             vec![chain.last, chain.fork]

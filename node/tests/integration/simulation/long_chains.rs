@@ -4,7 +4,8 @@ use super::snapshot::{height, joining, warnings};
 use super::*;
 use rumormill_node::chain::Snapshot;
 use rumormill_node::chain::limits::{MAX_BODIES, SNAPSHOT_DEPTH, SNAPSHOT_INTERVAL, UNVALIDATED_HEADERS};
-use rumormill_node::proto::Sync;
+use rumormill_node::proto::limits::LOW_WORK_HEADERS;
+use rumormill_node::proto::{Misbehavior, ReputationReason, Sync};
 use rumormill_node::wire::limits::MAX_HEADERS;
 
 const TIMEOUT: Duration = Duration::from_secs(600);
@@ -120,6 +121,42 @@ fn reorg_may_be_deeper_than_the_bodies_in_memory() {
 #[test]
 fn reorg_may_be_deeper_than_the_limit_of_headers() {
     follow_reorg_of(UNVALIDATED_HEADERS + 100);
+}
+
+/// A short chain of a fast miner, and one that outweighs it only after more headers than a chain of low work may have.
+fn heavy_and_long() -> (Builder, Builder) {
+    let length = LOW_WORK_HEADERS as usize + 2 * MAX_HEADERS;
+    let work = |chain: &Builder| chain.blocks.iter().map(|block| block.header.difficulty).sum::<u64>();
+
+    let (_, mut heavy) = long_chain(0);
+    while work(&heavy) < length as u64 {
+        heavy.mine_after(Vec::new(), 2, 1);
+    }
+    // A chain has enough work once it is within a few blocks of the tip.
+    heavy.grow(20, 2);
+
+    let (_, long) = long_chain(work(&heavy) as usize + 100);
+    (heavy, long)
+}
+
+#[test]
+fn only_a_peer_that_the_node_has_dialed_may_outweigh_heavy_blocks_with_many_light_ones() {
+    let (heavy, long) = heavy_and_long();
+    let is_penalty =
+        |event: &Event| matches!(event, Event::Reputation { reason: ReputationReason::Misbehavior(Misbehavior::LowWork), .. });
+    let fixed = |peers: &[usize]| Config { discovery: Discovery::FIXED, ..config(peers, false) };
+
+    let mut net = network_after(&long, 6);
+    let source = net.sim.add(fixed(&[]), keys(0), stored(&long)).unwrap();
+    let node = net.sim.add(fixed(&[source]), keys(1), stored(&heavy)).unwrap();
+    assert!(reaches(&mut net, node, &long));
+    assert_eq!(net.count(is_penalty), 0);
+
+    let mut net = network_after(&long, 6);
+    let node = net.sim.add(fixed(&[]), keys(0), stored(&heavy)).unwrap();
+    net.sim.add(fixed(&[node]), keys(1), stored(&long)).unwrap();
+    net.sim.run_for(3 * SECOND);
+    assert!(net.count(is_penalty) > 0);
 }
 
 /// Starts a node that lacks the first 200 blocks of the longer chain, and one that keeps 500 of its own. Returns the latter.
