@@ -11,7 +11,7 @@ use super::{shared_port, sockets};
 use crate::chain::KeyPair;
 use crate::proto::{Direction, NatTraversal};
 use std::io;
-use std::net::{SocketAddr, UdpSocket};
+use std::net::{IpAddr, SocketAddr, UdpSocket};
 use std::time::Duration;
 use tokio::net::{TcpListener, TcpStream};
 
@@ -111,12 +111,20 @@ impl Carrier {
         let stream = match shared {
             Some(result) => result?,
             None if from_port == Some(Direction::Inbound) => return Err(io::ErrorKind::AddrInUse.into()),
-            None => TcpStream::connect(address).await?,
+            None => match shared_port::own_source(self.listening, address) {
+                Some(source) => shared_port::connect_from(source, address).await?,
+                None => TcpStream::connect(address).await?,
+            },
         };
         // Connections gather frames into large writes, so the system must not delay them. On macOS, this fails if the peer has
         // reset the connection already, which the handshake reports more clearly.
         let _ = stream.set_nodelay(true);
         Ok(stream)
+    }
+
+    /// The IP address from which the node dials `address`.
+    pub(super) fn source_for(&self, address: SocketAddr) -> io::Result<IpAddr> {
+        shared_port::own_source(self.listening, address).map_or_else(|| super::sockets::source_for(address), Ok)
     }
 
     /// Performs the handshake of an inbound connection. It has no timeout.

@@ -15,6 +15,8 @@ use std::sync::Arc;
 use tokio::sync::{AcquireError, OwnedSemaphorePermit, Semaphore, mpsc};
 
 pub enum Item {
+    /// From the listener.
+    Warning(String),
     /// A connection is established. The first item of each connection.
     Connected {
         connection: ConnectionId,

@@ -4,6 +4,7 @@ use super::StartError;
 use super::limits::{ACCEPT_RECOVERY, ACCEPT_RETRY, FULL_REFUSAL_READ, REFERRALS};
 use super::pause_control::PauseControl;
 use super::pending_inbound::{PendingInbound, PendingSlot};
+use super::rejection::{Rejection, RejectionLog};
 use super::secure::Refusal;
 use super::sockets::bind_tcp;
 use crate::proto::{Admission, Time, canonical, host};
@@ -67,7 +68,8 @@ impl Source for TcpListener {
 /// Accepts connections until the task is aborted. Each must complete its handshake within `handshake`.
 ///
 /// While all slots for pending connections are taken and none can be evicted, further connections wait in the system's queue.
-/// `report` is called with an error when connections cannot be accepted, and with `None` when that is over.
+/// `report` is called with an error when connections cannot be accepted, and with `None` when that is over. `warn` gets
+/// the refusals that the user may not intend.
 pub(super) async fn accept_connections<S: Source>(
     mut source: S,
     filter: Arc<ConnectionFilter>,
@@ -75,7 +77,9 @@ pub(super) async fn accept_connections<S: Source>(
     accepted: mpsc::Sender<Accepted<S::Stream>>,
     handshake: Duration,
     report: impl Fn(Option<String>),
+    warn: impl Fn(String),
 ) {
+    let mut rejections = RejectionLog::default();
     let pending = Arc::new(PendingInbound::new(pause));
     let mut retry = ACCEPT_RETRY.0;
     let start = Instant::now();
@@ -94,10 +98,12 @@ pub(super) async fn accept_connections<S: Source>(
             Ok((stream, address)) => {
                 retry = ACCEPT_RETRY.0;
                 let address = canonical(address);
-                let address_slot = match filter.check(address.ip(), Time::default() + start.elapsed()) {
+                let now = Time::default() + start.elapsed();
+                let address_slot = match filter.check(address.ip(), now) {
                     Ok(slot) => slot,
-                    Err(refusal) => {
-                        source.refuse(stream, refusal);
+                    Err(rejection) => {
+                        source.refuse(stream, rejection.answer());
+                        rejections.report(rejection, address.ip(), now, &warn);
                         continue;
                     }
                 };
@@ -142,18 +148,21 @@ impl ConnectionFilter {
         lock(&self.state).admission = admission;
     }
 
-    /// # Errors
-    /// The connection is to be refused, with this answer if any.
-    pub(super) fn check(self: &Arc<Self>, ip: IpAddr, now: Time) -> Result<AddressSlot, Option<Refusal>> {
+    pub(super) fn check(self: &Arc<Self>, ip: IpAddr, now: Time) -> Result<AddressSlot, Rejection> {
         let host = host(ip);
         let mut state = lock(&self.state);
         let FilterState { admission, connections, referrals } = &mut *state;
         let count = connections.get(&host).copied().unwrap_or_default();
-        if admission.banned.binary_search(&host).is_ok() || admission.per_ip.is_some_and(|limit| count >= limit) {
-            return Err(None);
+        if admission.banned.binary_search(&host).is_ok() {
+            return Err(Rejection::Banned);
+        }
+        if let Some(limit) = admission.per_ip
+            && count >= limit
+        {
+            return Err(Rejection::PerAddress(limit));
         }
         if admission.full && !referrals.take(1, &REFERRALS, now) {
-            return Err(Some(Refusal::Full));
+            return Err(Rejection::Full);
         }
         connections.insert(host, count + 1);
         Ok(AddressSlot { filter: Arc::clone(self), host })
@@ -220,7 +229,7 @@ mod tests {
         report: impl Fn(Option<String>) + Send + Sync + 'static,
     ) -> (mpsc::Receiver<Accepted<u32>>, tokio::task::JoinHandle<()>) {
         let (sender, accepted) = mpsc::channel(2 * PENDING_INBOUND);
-        (accepted, tokio::spawn(accept_connections(Script(script), Arc::default(), Arc::default(), sender, LONG, report)))
+        (accepted, tokio::spawn(accept_connections(Script(script), Arc::default(), Arc::default(), sender, LONG, report, drop)))
     }
 
     #[tokio::test(start_paused = true)]
@@ -292,7 +301,7 @@ mod tests {
         filter.set_admission(Admission { per_ip: Some(3), ..Admission::default() });
         assert!(accept(&filter, "10.0.0.1").is_none() && accept(&filter, "10.0.0.2").is_some());
         slots.truncate(3);
-        assert!(matches!(filter.check(ip("10.0.0.1"), Time::default()), Err(None)));
+        assert!(matches!(filter.check(ip("10.0.0.1"), Time::default()), Err(Rejection::PerAddress(3))));
         slots.truncate(2);
         assert!(accept(&filter, "10.0.0.1").is_some());
         slots.clear();
@@ -305,12 +314,12 @@ mod tests {
         let banned: Arc<[IpAddr]> = [ip("10.0.0.1"), ip("10.0.0.7"), ip("2001:db8::")].into();
         filter.set_admission(Admission { full: true, banned: Arc::clone(&banned), per_ip: None });
         for banned in banned.iter() {
-            assert!(matches!(filter.check(*banned, Time::default()), Err(None)));
+            assert!(matches!(filter.check(*banned, Time::default()), Err(Rejection::Banned)));
         }
         // Some are accepted, so that the node can name others to them.
         let accepted = (0..1_000).filter(|_| accept(&filter, "10.0.0.2").is_some()).count();
         assert_eq!(accepted as u64, REFERRALS.burst);
-        assert!(matches!(filter.check(ip("10.0.0.2"), Time::default()), Err(Some(Refusal::Full))));
+        assert!(matches!(filter.check(ip("10.0.0.2"), Time::default()), Err(Rejection::Full)));
         assert!(lock(&filter.state).connections.is_empty());
         filter.set_admission(Admission { banned, ..Admission::default() });
         assert!(accept(&filter, "10.0.0.2").is_some() && accept(&filter, "10.0.0.7").is_none());
@@ -330,6 +339,6 @@ mod tests {
         slots.clear();
         assert!(lock(&filter.state).connections.is_empty());
         filter.set_admission(Admission { banned: [ip("2001:db8:1:2::")].into(), ..Admission::default() });
-        assert!(matches!(filter.check(ip("2001:db8:1:2::1"), Time::default()), Err(None)));
+        assert!(matches!(filter.check(ip("2001:db8:1:2::1"), Time::default()), Err(Rejection::Banned)));
     }
 }

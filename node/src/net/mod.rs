@@ -43,6 +43,7 @@ mod pending_inbound;
 mod port_mapping;
 #[cfg(feature = "quic")]
 pub(crate) mod quic;
+mod rejection;
 #[doc(hidden)] // For clients in tests.
 pub mod secure;
 mod shared_port;

@@ -1,4 +1,4 @@
-//! Dials from the port on which the node listens.
+//! Dials from the address and the port on which the node listens.
 
 use std::io;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
@@ -23,12 +23,33 @@ pub(super) async fn connect(listening: SocketAddr, address: SocketAddr) -> Optio
 }
 
 fn bind(listening: SocketAddr, address: SocketAddr) -> io::Result<TcpSocket> {
-    let socket = if address.is_ipv4() { TcpSocket::new_v4()? } else { TcpSocket::new_v6()? };
+    let socket = socket_for(address)?;
     socket.set_reuseaddr(true)?;
     #[cfg(unix)]
     socket.set_reuseport(true)?;
-    socket.bind(SocketAddr::new(any_source(address), listening.port()))?;
+    let source = own_source(Some(listening), address).unwrap_or_else(|| any_source(address));
+    socket.bind(SocketAddr::new(source, listening.port()))?;
     Ok(socket)
+}
+
+/// Connects from any port of an IP address.
+pub(super) async fn connect_from(source: IpAddr, address: SocketAddr) -> io::Result<TcpStream> {
+    let socket = socket_for(address)?;
+    socket.bind(SocketAddr::new(source, 0))?;
+    socket.connect(address).await
+}
+
+fn socket_for(address: SocketAddr) -> io::Result<TcpSocket> {
+    if address.is_ipv4() { TcpSocket::new_v4() } else { TcpSocket::new_v6() }
+}
+
+/// The only IP address on which the node listens, if a dial of `address` can come from it and might not otherwise. Peers take the
+/// source of a connection for the address at which they can dial the node.
+pub(super) fn own_source(listening: Option<SocketAddr>, address: SocketAddr) -> Option<IpAddr> {
+    let own = listening?.ip();
+    let is_link_local = matches!(own, IpAddr::V6(own) if own.is_unicast_link_local());
+    let has_route = own.is_ipv4() == address.is_ipv4() && own.is_loopback() == address.ip().is_loopback() && !is_link_local;
+    (has_route && own != any_source(address)).then_some(own)
 }
 
 /// The local IP address that lets the system choose the route to an address.
@@ -45,6 +66,24 @@ pub(super) fn any_source(address: SocketAddr) -> IpAddr {
 mod tests {
     use super::*;
     use crate::net::{StartError, listener};
+
+    #[test]
+    fn dial_comes_from_the_listening_address_where_that_has_a_route() {
+        for (listening, dialed, is_source) in [
+            ("192.0.2.1:80", "198.51.100.1:80", true),
+            ("127.0.0.2:80", "127.0.0.3:80", true),
+            ("0.0.0.0:80", "198.51.100.1:80", false),
+            ("[::]:80", "127.0.0.1:80", false),
+            ("127.0.0.1:80", "198.51.100.1:80", false),
+            ("192.0.2.1:80", "127.0.0.1:80", false),
+            ("192.0.2.1:80", "[2001:db8::1]:80", false),
+            ("[fe80::1]:80", "[2001:db8::1]:80", false),
+        ] {
+            let listening: SocketAddr = listening.parse().unwrap();
+            let expected = is_source.then(|| listening.ip());
+            assert_eq!(own_source(Some(listening), dialed.parse().unwrap()), expected, "{listening} to {dialed}");
+        }
+    }
 
     #[tokio::test]
     async fn dials_share_the_port_and_a_second_listener_does_not() {

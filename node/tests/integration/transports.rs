@@ -179,6 +179,27 @@ async fn full_node_refuses_connections_before_any_cryptography() {
     }
 }
 
+/// Other systems have only one loopback address by default.
+#[cfg(target_os = "linux")]
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn node_dials_from_the_address_on_which_it_listens() {
+    let own = IpAddr::from([127, 0, 0, 2]);
+    for &transport in Transport::VARIANTS {
+        let lab = Lab::new();
+        let (listener, events) = start(&lab, 1, transport, &[], false).await;
+        let (builder, _) = lab.node(2, config(&[address(&listener)], false));
+        let dialer = builder.listen((own, 0)).transport(transport).spawn().await.unwrap();
+
+        let source = events.find("a connection", |event| match event {
+            Event::Connected { address, direction: Direction::Inbound, .. } => Some(address.ip()),
+            _ => None,
+        });
+        assert_eq!(source.await, own, "{transport}");
+        dialer.stop().await.unwrap();
+        listener.stop().await.unwrap();
+    }
+}
+
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn banned_addresses_and_excess_connections_get_no_answer() {
     let lab = Lab::new();

@@ -202,7 +202,11 @@ impl Driver {
             let report = move |error| {
                 shared.send_result(Input::Command(Command::Report { part: Failure::LISTENER.into(), error }));
             };
-            listening.spawn(accept_connections(listener, filter, pause, accepted_sender, self.shared.timing.handshake, report));
+            let shared = Arc::clone(&self.shared);
+            // Fails only if the node shuts down.
+            let warn = move |text| drop(shared.inbox.send(Item::Warning(text), None));
+            let handshake = self.shared.timing.handshake;
+            listening.spawn(accept_connections(listener, filter, pause, accepted_sender, handshake, report, warn));
         }
         self.spawn_mapping(mapping);
 
@@ -362,12 +366,13 @@ impl Driver {
                     self.handle(Input::Connected { connection, address, direction, peer });
                     if direction == Direction::Outbound
                         && self.shared.traversal != NatTraversal::Off
-                        && let Ok(ip) = super::sockets::source_for(address)
+                        && let Ok(ip) = self.shared.carrier.source_for(address)
                     {
                         self.handle(Input::LocalAddress { connection, ip });
                     }
                 }
                 Item::TransportMismatch { address, theirs } => self.warn_of_mismatch(address, theirs),
+                Item::Warning(text) => self.publish(Event::Warning { text }),
                 Item::Input(input) => self.on_connection_input(input),
             }
         }

@@ -9,7 +9,7 @@ pub(crate) use stream::QuicStream;
 
 use super::limits::{QUIC_ADDRESS_PROOF, QUIC_CLOSE, QUIC_CONNECTION_ID, QUIC_KEEP_ALIVE, QUIC_WINDOW};
 use super::secure::{Channel, SecureError, Secured, TlsIdentity};
-use super::shared_port::any_source;
+use super::shared_port::{any_source, own_source};
 use super::stream::Stream;
 use crate::chain::KeyPair;
 use crate::proto::Timing;
@@ -95,7 +95,8 @@ impl Endpoints {
     /// # Errors
     /// [`SecureError::Full`] if the listener refuses it.
     pub(crate) async fn connect(&self, address: SocketAddr) -> Result<(Stream, Secured), SecureError> {
-        let endpoint = self.dialing_endpoint(any_source(address))?;
+        let listening = lock(&self.open).get(&None).and_then(|endpoint| endpoint.local_addr().ok());
+        let endpoint = self.dialing_endpoint(own_source(listening, address).unwrap_or_else(|| any_source(address)))?;
         let connecting = endpoint.connect_with(self.client.clone(), address, TlsIdentity::SERVER_NAME);
         let connection = connecting.map_err(io::Error::other)?.await?;
         let (mut send, receive) = connection.open_bi().await?;

@@ -76,7 +76,7 @@ impl Endpoint {
         let queued = self.items.pop_front().expect("the inbox is closed");
         match queued.item {
             Item::Input(input) => input,
-            Item::Connected { .. } | Item::TransportMismatch { .. } => panic!("an unexpected item"),
+            Item::Connected { .. } | Item::TransportMismatch { .. } | Item::Warning(_) => panic!("an unexpected item"),
         }
     }
 

@@ -1,0 +1,77 @@
+//! Why the listener turns a connection away, and how the node says so.
+
+use super::secure::Refusal;
+use crate::proto::Time;
+use crate::util::LogThrottle;
+use std::net::IpAddr;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Rejection {
+    Banned,
+    /// Its IP address has this many connections already.
+    PerAddress(usize),
+    Full,
+}
+
+impl Rejection {
+    /// What the other side is told. Whoever may be attacking the node learns nothing.
+    pub(super) const fn answer(self) -> Option<Refusal> {
+        match self {
+            Self::Full => Some(Refusal::Full),
+            Self::Banned | Self::PerAddress(_) => None,
+        }
+    }
+}
+
+/// Names each reason at most once a minute, because anyone can cause any number of refusals.
+#[derive(Default)]
+pub(super) struct RejectionLog {
+    banned: LogThrottle,
+    per_address: LogThrottle,
+    full: LogThrottle,
+}
+
+impl RejectionLog {
+    /// Only the limit per address is worth a warning: honest nodes behind one router reach it, and get no answer.
+    pub(super) fn report(&mut self, rejection: Rejection, from: IpAddr, now: Time, warn: &dyn Fn(String)) {
+        match rejection {
+            Rejection::PerAddress(limit) if let Some(more) = self.per_address.check(now) => {
+                warn(format!(
+                    "refused {from}, which has reached the limit per IP address of {limit}{more}. --max-per-ip raises it"
+                ));
+            }
+            Rejection::Banned if let Some(more) = self.banned.check(now) => {
+                tracing::info!("refused {from}, which is banned{more}");
+            }
+            Rejection::Full if let Some(more) = self.full.check(now) => {
+                tracing::info!("refused {from}, because all inbound slots are taken{more}");
+            }
+            _ => {}
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use std::cell::RefCell;
+
+    #[test]
+    fn limit_per_address_is_named_once_a_minute_whatever_else_is_refused() {
+        let warnings = RefCell::new(Vec::new());
+        let mut log = RejectionLog::default();
+        for second in [0, 59, 60] {
+            for rejection in [Rejection::Banned, Rejection::Full, Rejection::PerAddress(3)] {
+                log.report(rejection, [192, 0, 2, 1].into(), Time::from_millis(second * 1_000), &|text| {
+                    warnings.borrow_mut().push(text)
+                });
+            }
+        }
+
+        let expected = [
+            "refused 192.0.2.1, which has reached the limit per IP address of 3. --max-per-ip raises it",
+            "refused 192.0.2.1, which has reached the limit per IP address of 3 (1 similar warnings suppressed). --max-per-ip raises it",
+        ];
+        assert_eq!(warnings.into_inner(), expected);
+    }
+}
