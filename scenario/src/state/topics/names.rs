@@ -58,6 +58,16 @@ pub fn address_name(address: SocketAddr) -> String {
 enum CalledBy {
     Id(NodeId),
     Port,
+    TypedAddress,
+}
+
+/// The host and the port, if a watcher's name for a node is the address of another machine.
+fn remote_address(typed: &str) -> Option<(&str, u16)> {
+    let without_scheme = typed.split_once("://").map_or(typed, |(_, rest)| rest);
+    let (host, port) = without_scheme.trim_end_matches('/').rsplit_once(':')?;
+    // A node that shares its name with another one is called `name#address`.
+    let is_remote = !["", "localhost", "127.0.0.1", "[::1]"].contains(&host) && !host.contains('#');
+    is_remote.then_some((host, port.parse().ok()?))
 }
 
 /// The names of the observed nodes, and of their peers.
@@ -66,6 +76,8 @@ pub struct Names {
     nodes: Vec<String>,
     /// The observed nodes that have no name of their own, by index.
     unnamed: SmallMap<u32, CalledBy>,
+    /// Where the user has said that watched nodes are, by index. Each has that as its name until it answers.
+    typed: SmallMap<u32, (String, u16)>,
     // The random order of the maps has no effect on any result.
     ids: HashMap<NodeId, u32>,
     /// Names of other nodes; `None` for those that have none.
@@ -95,6 +107,9 @@ impl Names {
         if let Some(known) = self.nodes.get_mut(index as usize) {
             name.clone_into(known);
             self.unnamed.remove(&index);
+            if let Some((host, port)) = remote_address(name) {
+                self.typed.insert(index, (host.to_owned(), port));
+            }
         }
     }
 
@@ -108,15 +123,27 @@ impl Names {
         self.ids.insert(id, index) != Some(index)
     }
 
-    /// Calls an observed node by its short id, if it has its [`default_name`].
+    /// Calls an observed node by the address that the user has typed, or else by its short id, if it has its [`default_name`].
     pub(crate) fn name_by_id(&mut self, index: u32, id: NodeId) {
+        let (new_name, called_by) = match self.typed_address(index) {
+            Some(address) => (address, CalledBy::TypedAddress),
+            None => (id.short(), CalledBy::Id(id)),
+        };
+
         // Records have no other way to say that a node has no name.
         if let Some(name) = self.nodes.get_mut(index as usize)
             && [default_name(&id), id.short()].contains(name)
         {
-            *name = id.short();
-            self.unnamed.insert(index, CalledBy::Id(id));
+            *name = new_name;
+            self.unnamed.insert(index, called_by);
         }
+    }
+
+    /// It has a port only if several nodes share its host.
+    fn typed_address(&self, index: u32) -> Option<String> {
+        let (host, port) = self.typed.get(&index)?;
+        let is_shared = self.typed.iter().any(|(other, (other_host, _))| *other != index && other_host == host);
+        Some(if is_shared { format!("{host}:{port}") } else { host.clone() })
     }
 
     /// Calls an observed node by its port, if its name is just its short id. Returns its id if so. `is_alone`: no other nodes will be
@@ -281,6 +308,23 @@ mod tests {
             names.name_by_port(index, address.parse().unwrap(), false);
         }
         assert_eq!(ids.map(|id| names.peer(&id)), [":1", ":2", "33333333", "44444444"]);
+    }
+
+    #[test]
+    fn watched_node_without_a_name_goes_by_the_address_that_was_typed() {
+        let typed = ["192.0.2.1:8080", "lab.example:8080", "http://lab.example:9081/", "192.0.2.4:8080", "localhost:8080"];
+        let mut names = Names::default();
+        for (index, address) in (0..).zip(typed) {
+            names.set_name(index, address);
+        }
+
+        for index in 0..5 {
+            let id = NodeId([17 * (index as u8 + 1); 32]);
+            names.set_name(index, &if index == 3 { "dave".to_owned() } else { default_name(&id) });
+            names.name_by_id(index, id);
+        }
+        assert_eq!(names.nodes, ["192.0.2.1", "lab.example:8080", "lab.example:9081", "dave", "55555555"]);
+        assert!(names.is_unnamed(0), "scripts still get its id");
     }
 
     #[test]
