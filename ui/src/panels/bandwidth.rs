@@ -5,7 +5,7 @@ use crate::state::RenderContext;
 use crate::widgets::area_chart::{self, Side};
 use ratatui::layout::Rect;
 use ratatui::style::Style;
-use rumormill_scenario::state::model::{Node, TrafficSample};
+use rumormill_scenario::state::model::{Node, Snapshot, TrafficSample};
 use rumormill_scenario::values::format;
 
 /// Seconds on the chart.
@@ -14,6 +14,11 @@ const SECONDS: usize = 60;
 const MIN_SCALE: u64 = 200;
 /// Rows from which the rate has one of its own. With fewer, it is beside the chart.
 const ROOM_FOR_LABEL: u16 = 3;
+
+/// Bytes per second from which it matters who sends them.
+const NOTABLE_RATE: u64 = 100_000;
+/// The percentage of them from which one sender is named.
+const MAIN_SHARE: u64 = 60;
 
 /// The bytes in one direction.
 struct Series {
@@ -54,11 +59,27 @@ pub(super) fn rate(node: &Node, bytes: u64) -> String {
     if node.lacks_rates { String::new() } else { format::bytes(bytes) }
 }
 
+/// `95% from bob to carol`, if one of several nodes sends most of the traffic at the moment.
+fn main_sender(snapshot: &Snapshot) -> Option<String> {
+    let all = snapshot.nodes.iter().map(|node| node.rate().1).fold(0, u64::saturating_add);
+    if snapshot.nodes.len() < 2 || all < NOTABLE_RATE {
+        return None;
+    }
+
+    let share = |bytes: u64| bytes.saturating_mul(100) / all;
+    let sender = snapshot.nodes.iter().find(|node| share(node.rate().1) >= MAIN_SHARE)?;
+    Some(match sender.peers.iter().find(|peer| share(peer.rate.1) >= MAIN_SHARE) {
+        Some(peer) => format!("{}% from {} to {}", share(peer.rate.1), sender.name, peer.name),
+        None => format!("{}% from {}", share(sender.rate().1), sender.name),
+    })
+}
+
 /// Draws the traffic of a node, or of all nodes together.
 pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, node: Option<&Node>) {
     let (theme, snapshot) = (ctx.theme, ctx.snapshot);
     let title = node.map_or_else(|| "Bandwidth".to_owned(), |node| ctx.title_of("Bandwidth", node));
-    let inside = ctx.frame(area, &title, "last minute");
+    let hog = if node.is_none() { main_sender(snapshot) } else { None };
+    let inside = ctx.frame(area, &title, hog.as_deref().unwrap_or("last minute"));
     let is_measuring = |node: &Node| node.is_running() && node.lacks_rates;
     if node.map_or_else(|| !snapshot.nodes.is_empty() && snapshot.nodes.iter().all(is_measuring), is_measuring) {
         return ctx.placeholder(inside, "not measured yet");
@@ -94,6 +115,26 @@ fn along_time_axis(rates: &[u64], columns: usize) -> Vec<u64> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use rumormill_scenario::state::model::Peer;
+
+    /// Two nodes, each with what it sends to its two peers.
+    fn sending(rates: [[u64; 2]; 2]) -> Option<String> {
+        let node = |(name, rates): (&str, [u64; 2])| Node {
+            name: name.to_owned(),
+            peers: (0..2).map(|peer| Peer { name: format!("p{peer}"), rate: (0, rates[peer]), ..Peer::default() }).collect(),
+            traffic: vec![TrafficSample { bytes_out: rates.iter().sum(), ..TrafficSample::default() }],
+            ..Node::default()
+        };
+        main_sender(&Snapshot { nodes: ["ann", "ben"].into_iter().zip(rates).map(node).collect(), ..Snapshot::default() })
+    }
+
+    #[test]
+    fn sender_of_most_of_much_traffic_is_named() {
+        assert_eq!(sending([[20_000, 20_000], [0, 60_000]]).as_deref(), Some("60% from ben to p1"));
+        assert_eq!(sending([[20_000, 20_000], [1, 59_999]]).as_deref(), Some("60% from ben"));
+        assert_eq!(sending([[20_001, 20_000], [0, 59_999]]), None);
+        assert_eq!(sending([[0, 0], [0, NOTABLE_RATE - 1]]), None);
+    }
 
     #[test]
     fn columns_follow_the_time_axis() {

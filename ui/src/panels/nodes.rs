@@ -13,7 +13,7 @@ use crate::widgets::table::{self, Cell, Column, SortKey, Table};
 use ratatui::layout::Rect;
 use ratatui::style::Style;
 use rumormill_node::small_set::SmallSet;
-use rumormill_scenario::state::model::{FaultKind, Known, Node, RunKind, Snapshot, SyncPhase};
+use rumormill_scenario::state::model::{FaultKind, Known, Node, NodeState, RunKind, Snapshot, SyncPhase};
 use rumormill_scenario::values::format::{self, short_id};
 
 /// A node and its mean reputation.
@@ -57,6 +57,14 @@ const LETTER: u16 = 2;
 /// Position of the column, and the most that it is widened for its bar.
 const REPUTATION: usize = 8;
 const MAX_BAR: usize = 11;
+/// Columns for the number and its title, and those that watched nodes always have for the bar.
+const REPUTATION_NUMBER: usize = 11;
+const WATCHED_BAR: usize = 5;
+/// Columns of a name. The longest are the addresses of watched nodes.
+const MAX_NAME: usize = 12;
+const MAX_ADDRESS: usize = 21;
+/// The priority of a column that is empty or zero for all nodes.
+const SAYS_NOTHING: u8 = 11;
 /// Columns for the parentheses around an old value.
 pub(super) const PARENTHESES: usize = 2;
 /// Seconds that a column of a sparkline stands for.
@@ -74,8 +82,9 @@ pub(crate) fn name_and_state(nodes: &[Node], state_priority: u8) -> [Column; 2] 
     } else {
         Condition::BadLinks
     };
+    let max_name = if nodes.iter().any(|node| node.is_unnamed) { MAX_ADDRESS } else { MAX_NAME };
     [
-        Column::text(0, "  node", longest(|node| &node.name).clamp(4, 12) + 3),
+        Column::text(0, "  node", longest(|node| &node.name).clamp(4, max_name) + 3),
         Column::text(state_priority, "state", behavior.clamp(longest_word.word().len(), 16) + 1),
     ]
 }
@@ -103,6 +112,11 @@ fn cells<'a>(snapshot: &'a Snapshot) -> impl Fn(&RenderContext<'_>, Row<'a>) -> 
     let speeds: SmallSet<u64> = nodes.iter().map(tries).filter(|tries| *tries > 0).collect();
     let peak = nodes.iter().flat_map(last_minute).max().unwrap_or(0);
     let rates = format::BYTES_WIDTH + 2;
+    let is_watch = snapshot.kind == RunKind::Watch;
+    let has_restarted = |node: &Node| node.record.as_ref().is_some_and(|record| record.restarts > 0);
+    let restarts_priority = if nodes.iter().any(has_restarted) { 6 } else { SAYS_NOTHING + 1 };
+    let lag_priority =
+        if is_watch && nodes.iter().any(|node| node.state >= NodeState::Syncing && node.lag > 0) { 5 } else { SAYS_NOTHING };
     move |ctx, (node, reputation)| {
         let (theme, color) = (ctx.theme, ctx.name_style(&node.name));
         let (_, word, state_style) = ctx.node_state(node);
@@ -119,7 +133,6 @@ fn cells<'a>(snapshot: &'a Snapshot) -> impl Fn(&RenderContext<'_>, Row<'a>) -> 
         };
         let running = |text: String| shown(node.passing(text));
         let started = |text: String| shown(node.lasting(text));
-        let is_watch = ctx.snapshot.kind == RunKind::Watch;
         let [watched, unwatched] = [is_watch, !is_watch].map(usize::from);
         let chain = usize::from(!ctx.snapshot.is_chainless);
         let uptime = format::duration(ctx.snapshot.clock.elapsed.saturating_sub(node.started_at));
@@ -129,18 +142,18 @@ fn cells<'a>(snapshot: &'a Snapshot) -> impl Fn(&RenderContext<'_>, Row<'a>) -> 
         let hostile = ctx.snapshot.adversary_peers(node) as u64;
         let tip_style = node.branch.map_or(theme.label, |branch| theme.branch(branch).1);
         let power = format!("{:.0}%", tries(node) as f64 * 100.0 / all_tries as f64);
-        let reputations = Column::number(if has_adversaries { 1 } else { 3 }, "reputation", 11 * unwatched);
+        let reputations =
+            Column::number(if has_adversaries { 1 } else { 3 }, "reputation", REPUTATION_NUMBER + WATCHED_BAR * watched);
         [
             name.marked(ctx.node_symbol(node), &node.name, color.bold()),
             state.cell(word, state_style),
-            Column::number(3, "up", 8 * watched).cell(running(uptime), numbers),
-            Column::number(3, "restarts", 10 * watched).cell(
+            Column::number(7, "up", 8 * watched).cell(running(uptime), numbers),
+            Column::number(restarts_priority, "restarts", 10 * watched).cell(
                 node.record.as_ref().map(|_| format!("{restarts}{more}")).unwrap_or_default(),
                 if restarts > 0 { theme.warn } else { theme.label },
             ),
             Column::number(0, "height", (heights + watched) * chain).cell(started(format::exact(node.height)), numbers),
-            Column::number(if is_watch { 1 } else { 11 }, "behind", 8 * chain)
-                .cell(unless_zero(node.lag, format::count(node.lag)), numbers),
+            Column::number(lag_priority, "behind", 8 * chain).cell(unless_zero(node.lag, format::count(node.lag)), numbers),
             Column::number(2, "peers", 6).cell(running(node.peers.len().to_string()), numbers),
             Column::number(2, "hostile", hostile_columns).cell(unless_zero(hostile, hostile.to_string()), theme.bad),
             reputation.map_or(reputations.cell("", numbers), |value| reputations.centered(value, reputation_style(theme, value))),
@@ -162,12 +175,14 @@ fn cells<'a>(snapshot: &'a Snapshot) -> impl Fn(&RenderContext<'_>, Row<'a>) -> 
 
 /// Columns for the last half hour of watched nodes, with its margins.
 fn strip_columns(ctx: &RenderContext<'_>, area: Rect) -> u16 {
-    /// What the table needs without traffic, and with it.
-    const TABLE: [u16; 2] = [62, 82];
+    /// What the table needs for the state of each node, and for all columns that an operator wants.
+    const NARROW_TABLE: u16 = 62;
+    const WHOLE_TABLE: u16 = 98;
     let least = track_record::TITLE.len() as u16 + 2;
-    let spare = TABLE.map(|table| area.width.saturating_sub(table));
-    let columns = if spare[1] >= least + 6 { spare[1] } else { spare[0] };
-    if ctx.snapshot.kind == RunKind::Watch && columns >= least { columns.min(track_record::MAX_COLUMNS as u16 + 2) } else { 0 }
+    if ctx.snapshot.kind != RunKind::Watch || area.width < NARROW_TABLE + least {
+        return 0;
+    }
+    area.width.saturating_sub(WHOLE_TABLE).clamp(least, track_record::MAX_COLUMNS as u16 + 2)
 }
 
 /// How many nodes have each kind of trouble: `1 down`, `2 behind`

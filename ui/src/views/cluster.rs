@@ -51,6 +51,11 @@ const TABLE_COLUMNS: u16 = 44;
 const MIN_TOPOLOGY: u16 = 30;
 /// Columns that the table keeps as long as the cells of a matrix can be narrower.
 const WIDE_TABLE: u16 = 84;
+/// Columns for the legend of a matrix.
+const MIN_MATRIX: u16 = 44;
+/// The same two for watched nodes, whose table also has their last half hour.
+const WIDE_WATCHED_TABLE: u16 = 98;
+const MIN_WATCHED_MATRIX: u16 = 32;
 
 #[derive(Clone)]
 pub(crate) struct Cluster {
@@ -108,7 +113,11 @@ fn matrix_columns(ctx: &RenderContext<'_>) -> Option<u16> {
         return None;
     }
 
-    let wanted = matrix::width(ctx.expected_nodes(), page.width.saturating_sub(WIDE_TABLE));
+    let (table, least) = match ctx.snapshot.kind {
+        RunKind::Watch => (WIDE_WATCHED_TABLE, MIN_WATCHED_MATRIX),
+        _ => (WIDE_TABLE, MIN_MATRIX),
+    };
+    let wanted = matrix::width(ctx.expected_nodes(), page.width.saturating_sub(table)).max(least);
     let columns = wanted.min(page.width.saturating_sub(TABLE_COLUMNS + 1));
     Topology::is_matrix(ctx, columns).then_some(columns)
 }

@@ -78,6 +78,16 @@ fn thirteen_nodes() -> Run {
 }
 
 #[test]
+fn first_view_of_watched_nodes_has_their_peers_reputation_and_rates() {
+    let page = screen(&mut showing(thirteen_nodes().snapshot(7_000)), (130, 40));
+    let titles = page.lines().find(|line| line.contains(" height ")).unwrap_or_default();
+    for title in ["state", "peers", "reputation", "in/s", "out/s", "last 30 minutes"] {
+        assert!(titles.contains(title), "{title} in\n{page}");
+    }
+    assert!(!titles.contains("restarts"), "{page}");
+}
+
+#[test]
 fn dead_nodes_are_in_sight_on_any_screen() {
     let mut run = thirteen_nodes();
     run.apply(5_000, RunEvent::Down { node: 12, reason: "its process has ended".to_owned() });

@@ -19,8 +19,6 @@ const BEFORE_CELLS: u16 = 3;
 const AFTER_CELLS: u16 = 1;
 const FRAME: u16 = 2;
 const WIDEST_CELL: u16 = 3;
-/// Columns for the legend.
-const MIN_WIDTH: u16 = 44;
 /// The matrix takes the last row of the table for its legend.
 pub(crate) const LEGEND_ROWS: u16 = 1;
 
@@ -41,7 +39,7 @@ pub(crate) fn width(nodes: usize, spare: u16) -> u16 {
     let nodes = nodes.min(LETTERS.len()) as u16;
     let with_cells = |cell: u16| nodes * cell + BEFORE_CELLS + AFTER_CELLS + FRAME;
     let widest = (1..=WIDEST_CELL).rev().map(with_cells).find(|columns| *columns <= spare);
-    widest.unwrap_or_else(|| with_cells(1)).max(MIN_WIDTH)
+    widest.unwrap_or_else(|| with_cells(1))
 }
 
 pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, rows: &SharedRows) {
