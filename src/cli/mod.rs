@@ -12,6 +12,7 @@ mod guesses;
 mod help;
 mod lesson;
 mod node;
+mod node_list;
 mod oversized;
 mod plot;
 mod preset;

@@ -1,13 +1,13 @@
 //! `rumormill status`: a running node on one screen, and a health check.
 
 use super::remote::TokenArguments;
-use super::{readiness, stopped, wait_time};
+use super::{node_list, readiness, stopped, wait_time};
 use crate::config::values;
 use crate::error::CliError;
 use crate::lookup::roster::Stopped;
 use crate::lookup::{self, Query};
 use crate::output::{align, time_zone, write_stdout};
-use crate::rpc::client::Client;
+use crate::rpc::client::{Client, ClientError};
 use crate::rpc::{MissingPeer, NodeStatus, Overview, PeerInfo, SyncStatus};
 use crate::session::start_runtime;
 use rumormill_node::chain::BlockId;
@@ -18,13 +18,14 @@ use rumormill_scenario::system_time;
 use rumormill_scenario::values::format;
 use serde_json::Value;
 use std::fmt::Write;
+use std::io::{self, IsTerminal};
 use std::process::ExitCode;
 use std::time::Duration;
 
 #[derive(Debug, clap::Args)]
 #[command(after_help = EXAMPLES)]
 pub(super) struct StatusArguments {
-    /// Node to use: a local port, HOST:PORT, a data directory or a name [default: the only one that's running]
+    /// Node to use: a local port, HOST:PORT, a data directory or a name [default: the only one that's running, or a list on a terminal]
     #[arg(value_name = "NODE", group = "which")]
     node: Option<String>,
     /// The time, in `status NODE --wait TIME`
@@ -93,6 +94,9 @@ pub(super) fn run(arguments: &StatusArguments) -> Result<ExitCode, CliError> {
             Some(limit) => readiness::wait(node, token, limit).await?,
             None => match Client::connect(node, token).await {
                 Ok(client) => client,
+                Err(ClientError::SeveralNodes(nodes)) if node.is_none() && !arguments.json && io::stdout().is_terminal() => {
+                    return Ok(node_list::print(&nodes).await);
+                }
                 Err(error) => return stopped::explain(error, node, arguments.json),
             },
         };

@@ -3,7 +3,7 @@
 #![cfg(unix)]
 
 use crate::common::TIMEOUT;
-use crate::common::background::{Background, start, wait_for};
+use crate::common::background::{Background, run_in, start, wait_for};
 use crate::common::terminal::Terminal;
 use portable_pty::CommandBuilder;
 use rustix::process::{Pid, Signal, kill_process};
@@ -53,6 +53,35 @@ fn in_terminal(home: &Path, arguments: &[&str]) -> Terminal {
 
 fn wait_for_row(terminal: &mut Terminal, words: &[&str]) {
     terminal.wait(TIMEOUT, &words.join(" "), |screen| screen.lines().any(|row| words.iter().all(|word| row.contains(word))));
+}
+
+#[test]
+fn bare_status_lists_several_nodes_only_on_a_terminal() {
+    let home = tempfile::tempdir().unwrap();
+    let home = home.path();
+    let nodes = ["alice", "bob"].map(|name| node(home, name, &[]));
+    for (_, directory) in &nodes {
+        wait_for(home, &["status", directory, "--wait"], "healthy");
+    }
+
+    let mut terminal = in_terminal(home, &["status"]);
+    wait_for_row(&mut terminal, &["alice", "healthy"]);
+    wait_for_row(&mut terminal, &["bob", "healthy"]);
+    assert_eq!(terminal.end().exit_code(), 0);
+
+    let (code, _, errors) = run_in(home, "status");
+    assert_eq!(code, Some(2));
+    assert!(errors.contains("several nodes"), "{errors}");
+}
+
+#[test]
+fn refusing_node_names_the_limit_per_address() {
+    let home = tempfile::tempdir().unwrap();
+    let home = home.path();
+    let (_alice, directory) = node(home, "alice", &["--max-per-ip", "1", "--fixed-peers"]);
+    let address = status_line(home, &directory, "address");
+    let _others = ["bob", "carol"].map(|name| node(home, name, &[&address, "--fixed-peers"]));
+    wait_for(home, &["status", &directory], "refused 127.0.0.1, which has reached the limit per IP address of 1");
 }
 
 #[test]
