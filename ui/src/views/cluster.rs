@@ -186,9 +186,15 @@ fn watch_areas(ctx: &RenderContext<'_>, area: Rect) -> Vec<(Panel, Rect)> {
 
     let side_by_side = |area, columns| if size == Size::Full { layout::left(area, columns) } else { beside(area, columns) };
     let columns = layout::share(area.width, 46);
-    let (relays, bandwidth) = side_by_side(lower, if area.width >= 100 { columns } else { layout::share(area.width, 62) });
+    let (relays, mut bandwidth) = side_by_side(lower, if area.width >= 100 { columns } else { layout::share(area.width, 62) });
 
     let (network, events) = match matrix {
+        // Many nodes leave no rows for the bandwidth, so it takes some columns of the events.
+        Some(columns) if lower.is_empty() && area.width >= 100 => {
+            let events;
+            (events, bandwidth) = side_by_side(upper, layout::share(area.width, 66));
+            (table_and_matrix(ctx, nodes, columns), events)
+        }
         Some(columns) => (table_and_matrix(ctx, nodes, columns), upper),
         None => {
             let (topology, events) = if area.width >= 100 { side_by_side(upper, columns) } else { layout::left(upper, 0) };

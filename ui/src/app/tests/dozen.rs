@@ -85,6 +85,7 @@ fn first_view_of_watched_nodes_has_their_peers_reputation_and_rates() {
         assert!(titles.contains(title), "{title} in\n{page}");
     }
     assert!(!titles.contains("restarts"), "{page}");
+    assert!(page.contains("─ Bandwidth ─"), "{page}");
 }
 
 #[test]
