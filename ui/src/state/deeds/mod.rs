@@ -13,7 +13,7 @@ pub(crate) use progress::{Progress, Tone};
 
 use deed::Deed;
 use rumormill_scenario::state::diagnosis::Assessment;
-use rumormill_scenario::state::model::{ClockMode, Relay, RunCommand, Snapshot};
+use rumormill_scenario::state::model::{ClockMode, Relay, RunCommand, Snapshot, UserCommand};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -29,8 +29,26 @@ pub(crate) const MAX_YOURS: usize = 16;
 struct Followed {
     deed: Deed,
     snapshots_left: u8,
-    /// Whether the user has changed nothing since.
-    is_latest: bool,
+    since: Since,
+}
+
+/// What the user has done since a deed.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Since {
+    Nothing,
+    /// They have taken something back, so the outcome of the deed may be what they are waiting for.
+    Undo,
+    SomethingElse,
+}
+
+impl Since {
+    const fn of(command: &RunCommand) -> Self {
+        use UserCommand::{ClearFaults, Resume, Undo};
+        match command {
+            RunCommand::UndoLatest | RunCommand::Behave(_) | RunCommand::User(Undo(_) | ClearFaults | Resume(_)) => Self::Undo,
+            _ => Self::SomethingElse,
+        }
+    }
 }
 
 #[derive(Default)]
@@ -59,11 +77,11 @@ impl Deeds {
             self.has_acted = true;
             self.age_of_news = None;
             for earlier in self.awaited.iter_mut().chain(&mut self.current) {
-                earlier.is_latest = false;
+                earlier.since = earlier.since.max(Since::of(command));
             }
         }
         if let Some(deed) = Deed::of(command, snapshot) {
-            self.awaited = Some(Followed { deed, snapshots_left: PATIENCE, is_latest: true });
+            self.awaited = Some(Followed { deed, snapshots_left: PATIENCE, since: Since::Nothing });
         }
     }
 
@@ -117,15 +135,16 @@ impl Deeds {
     }
 
     /// Changes when the line begins to follow a deed, and when that has its outcome. `None` while it has nothing to say, or the user
-    /// has sent a later command.
+    /// waits for the answer to a later command.
     fn milestone(&self) -> Option<(u64, bool)> {
         let progress = self.progress.as_ref()?;
-        self.is_latest().then_some((self.count, progress.is_outcome))
+        let is_awaited = self.awaited.is_none() && self.current.as_ref()?.since <= Since::Undo;
+        is_awaited.then_some((self.count, progress.is_outcome))
     }
 
     /// Whether the user has changed nothing since the current deed.
     pub(crate) fn is_latest(&self) -> bool {
-        self.current.as_ref().is_some_and(|current| current.is_latest)
+        self.current.as_ref().is_some_and(|current| current.since == Since::Nothing)
     }
 
     /// Whether the last snapshot has shown the beginning or the outcome of the user's latest action.
