@@ -26,6 +26,7 @@ pub const CONNECTION_SHUTDOWN: Duration = Duration::from_millis(1_500);
 /// How long the store may take to commit its queue after that.
 pub const STORE_SHUTDOWN: Duration = Duration::from_millis(1_900);
 /// The same after a start from a snapshot, because one commit then stores the headers of the whole chain. `rumormill stop` waits a minute.
+#[cfg(feature = "tcp")]
 pub(super) const SNAPSHOT_SHUTDOWN: Duration = Duration::from_secs(50);
 
 /// Longest ciphertext of a record, in bytes: its length has 16 bits (Noise specification, section 3).
