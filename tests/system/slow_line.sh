@@ -21,7 +21,7 @@ inside() { ip netns exec "$prefix-$1" "${@:2}"; }
 
 call() { inside home "$rumormill" rpc "$1" --node "$work/new"; }
 
-# A cluster listens on 127.0.0.1, so the new node's namespace routes that address over the line, and uses 127.0.0.2 itself.
+# A cluster listens on 127.0.0.1, so the new node's namespace routes that address over the line, and uses 127.0.0.2 for RPC.
 connect_namespaces() {
     local name
     for name in cluster home; do
@@ -70,7 +70,7 @@ sleep "${WARM_UP:-0}"
 mapfile -t peers < <(grep -o 'listening on 127.0.0.1:[0-9]*' "$work/cluster.log" | cut -d' ' -f3)
 began=$SECONDS
 start new.log ip netns exec "$prefix-home" "$rumormill" node 8100 "${peers[@]}" --cluster "$work/cluster" \
-    --data-dir "$work/new" --listen 127.0.0.2 --rpc-listen 127.0.0.2 --max-outbound 11 --tries 2 --json
+    --data-dir "$work/new" --listen 192.168.7.2 --rpc-listen 127.0.0.2 --max-outbound 11 --tries 2 --json
 patience=${PATIENCE:-300} until_ok inside home curl --fail --silent http://127.0.0.2:9100/ready
 
 on_the_line=$(ip -n "$prefix-home" -json -statistics link show line | jq '.[0].stats64.rx.bytes')
