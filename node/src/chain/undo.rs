@@ -24,26 +24,27 @@ pub(super) fn state_before(spec: &ChainSpec, block: &Block, after: &State, root:
 /// The accounts that a block changes, sorted by id.
 fn accounts_before(spec: &ChainSpec, block: &Block, after: &State) -> Option<Vec<(AccountId, Account)>> {
     let mut changed = BTreeMap::new();
-    let mut change = |id: AccountId, undo: &dyn Fn(Account) -> Option<Account>| {
-        let account = changed.get(&id).copied().or_else(|| after.get(&id))?;
-        changed.insert(id, undo(account)?);
-        Some(())
-    };
-    let take_back =
-        |amount: u64| move |account: Account| Some(Account { balance: account.balance.checked_sub(amount)?, ..account });
+    let transfers = block.transactions.iter().map(|transaction| transaction.transfer);
 
-    let transfers = || block.transactions.iter().map(|transaction| transaction.transfer);
     let reward = spec.stream(block.header.stream)?.reward;
-    let income = transfers().try_fold(reward, |sum, transfer| sum.checked_add(transfer.fee))?;
-    change(block.header.miner, &take_back(income))?;
+    let income = transfers.clone().try_fold(reward, |sum, transfer| sum.checked_add(transfer.fee))?;
+    let miner = account_to_change(&mut changed, after, block.header.miner)?;
+    miner.balance = miner.balance.checked_sub(income)?;
 
-    for transfer in transfers().rev() {
-        change(transfer.to, &take_back(transfer.amount))?;
-        let refund =
-            |payer: Account| Some(Account { balance: payer.balance.checked_add(transfer.cost()?)?, nonce: transfer.nonce });
-        change(transfer.from, &refund)?;
+    for transfer in transfers.rev() {
+        let payee = account_to_change(&mut changed, after, transfer.to)?;
+        payee.balance = payee.balance.checked_sub(transfer.amount)?;
+
+        let payer = account_to_change(&mut changed, after, transfer.from)?;
+        payer.balance = payer.balance.checked_add(transfer.cost()?)?;
+        payer.nonce = transfer.nonce;
     }
     Some(changed.into_iter().collect())
+}
+
+/// Copies an account from the state at its first change. `None` if the state lacks it.
+fn account_to_change<'a>(changed: &'a mut BTreeMap<AccountId, Account>, state: &State, id: AccountId) -> Option<&'a mut Account> {
+    Some(changed.entry(id).or_insert(state.get(&id)?))
 }
 
 #[cfg(test)]

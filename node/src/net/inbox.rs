@@ -15,7 +15,7 @@ use std::sync::Arc;
 use tokio::sync::{AcquireError, OwnedSemaphorePermit, Semaphore, mpsc};
 
 pub enum Item {
-    /// From the listener.
+    /// The listener has refused a connection that the user may have wanted.
     Warning(String),
     /// A connection is established. The first item of each connection.
     Connected {

@@ -288,7 +288,8 @@ mod tests {
         tokio::task::yield_now().await;
         assert!(usual.thread.finish_in_time().await.is_err());
 
-        tokio::time::sleep(Duration::from_millis(50)).await;
+        // The other wait began earlier, so with the same limit it would be over once its task has run.
+        tokio::task::yield_now().await;
         release.send(()).unwrap();
         assert_eq!(patient.await.unwrap(), Ok(()));
         slow_disk.join().unwrap();

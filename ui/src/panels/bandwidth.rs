@@ -78,8 +78,8 @@ fn main_sender(snapshot: &Snapshot) -> Option<String> {
 pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, node: Option<&Node>) {
     let (theme, snapshot) = (ctx.theme, ctx.snapshot);
     let title = node.map_or_else(|| "Bandwidth".to_owned(), |node| ctx.title_of("Bandwidth", node));
-    let hog = if node.is_none() { main_sender(snapshot) } else { None };
-    let inside = ctx.frame(area, &title, hog.as_deref().unwrap_or("last minute"));
+    let sender = if node.is_none() { main_sender(snapshot) } else { None };
+    let inside = ctx.frame(area, &title, sender.as_deref().unwrap_or("last minute"));
     let is_measuring = |node: &Node| node.is_running() && node.lacks_rates;
     if node.map_or_else(|| !snapshot.nodes.is_empty() && snapshot.nodes.iter().all(is_measuring), is_measuring) {
         return ctx.placeholder(inside, "not measured yet");

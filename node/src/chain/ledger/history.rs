@@ -8,16 +8,18 @@ impl Ledger {
     /// Height and id of each block below a height that the node has and that may change an account, the highest first. Those are the
     /// blocks that have transactions or that the account has mined, since the last kept state in which it didn't exist.
     pub fn blocks_concerning(&self, account: AccountId, below: u64) -> impl Iterator<Item = (u64, BlockId)> + '_ {
-        let lacks_account = |height: &u64| {
-            let state = self.main.at(*height).and_then(|index| self.states.get(index));
-            state.is_some_and(|state| state.get(&account).is_none())
-        };
-        let unused_until = self.heights_with_state().filter(lacks_account).max().unwrap_or(0);
+        let unused_until = self.heights_with_state().filter(|height| self.is_unused_at(*height, &account)).max().unwrap_or(0);
         let heights = self.first_block.max(unused_until + 1)..below.min(self.height() + 1);
 
         let no_transactions = transaction_root(&[]);
         let entries = heights.rev().filter_map(|height| self.main.at(height)).map(|index| self.tree.get(index));
         let concerning = entries.filter(move |entry| entry.header.tx_root != no_transactions || entry.header.miner == account);
         concerning.map(|entry| (entry.header.height, entry.id))
+    }
+
+    /// Whether the state at a height of the main chain is kept, and lacks an account.
+    fn is_unused_at(&self, height: u64, account: &AccountId) -> bool {
+        let state = self.main.at(height).and_then(|index| self.states.get(index));
+        state.is_some_and(|state| state.get(account).is_none())
     }
 }

@@ -324,7 +324,8 @@ impl Ledger {
         };
 
         let mut ids = Vec::new();
-        let (mut height, mut step) = (self.tree.height(last), 1u64);
+        let mut height = self.tree.height(last);
+        let mut step = 1u64;
         while height > 0 && ids.len() < MAX_LOCATOR - 1 {
             ids.extend(at(height).map(|index| self.tree.get(index).id));
             if ids.len() >= LOCATOR_DENSE {
