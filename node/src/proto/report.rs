@@ -219,6 +219,8 @@ pub(super) fn list_addresses(discovery: &Discovery, peers: &Peers, now: Time, li
     for entry in &mut entries {
         if connected.contains(&entry.address) {
             entry.state = DialState::Connected;
+            // The book keeps them for its next dial, but the peer is there, whoever has dialed.
+            entry.failures = 0;
         } else if entry.state == DialState::Connected {
             // The handshake is under way.
             entry.state = DialState::Dialing;
