@@ -1,9 +1,10 @@
 //! Whether the nodes can reach each other, and whether they agree on the chain.
 
 use super::isolation::ban_cause;
+use super::symptom::{HEADLINE, Symptom};
 use super::{WARM_UP, behind, fault_label, has_no_peers, is_settled, report, report_with_keys, time_since, undo_keys};
 use crate::state::model::{
-    FaultKind, FaultLine, Link, LinkEnd, Node, NodeState, Problem, ProblemKind, Severity, Snapshot, Subject, branch_letter,
+    FaultKind, FaultLine, Link, LinkEnd, Node, NodeState, ProblemKind, Severity, Snapshot, Subject, branch_letter,
 };
 use crate::values::format;
 use rumormill_node::chain::BlockId;
@@ -65,19 +66,33 @@ pub(super) fn blocks_behind(snapshot: &Snapshot, nodes: &[&Node]) -> u64 {
 
 /// `n0, n1, n7` or `n3..n6`. Other names than these have no order, so they are not abbreviated.
 pub(super) fn names(nodes: &[&Node]) -> String {
+    first_names(nodes, MAX_NAMES)
+}
+
+/// Continues a headline with as many names as it has room for.
+pub(super) fn ending_with_names(beginning: &str, nodes: &[&Node]) -> String {
+    let mut sentences = (1..=MAX_NAMES).rev().map(|most| format!("{beginning}{}", first_names(nodes, most)));
+    match sentences.find(|sentence| sentence.chars().count() <= HEADLINE) {
+        Some(sentence) => sentence,
+        None if nodes.len() == 1 => format!("{beginning}{}", names(nodes)),
+        None => format!("{beginning}{} nodes", nodes.len()),
+    }
+}
+
+fn first_names(nodes: &[&Node], most: usize) -> String {
     let names =
         nodes.chunk_by(|a, b| a.index + 1 == b.index && a.is_numbered() && b.is_numbered()).flat_map(|range| match range {
             [first, .., last] if range.len() > 2 => vec![(format!("{}..{}", first.name, last.name), range.len())],
             _ => range.iter().map(|node| (node.name.clone(), 1)).collect(),
         });
-    let (names, counts): (Vec<String>, Vec<usize>) = names.take(MAX_NAMES).unzip();
+    let (names, counts): (Vec<String>, Vec<usize>) = names.take(most).unzip();
     let listed: usize = counts.iter().sum();
     let more = if listed < nodes.len() { format!(" and {} more", nodes.len() - listed) } else { String::new() };
     format!("{}{more}", names.join(", "))
 }
 
-/// The faults that cut links, of one node or any, and the keys that undo them: `links cut by fault #2, 17 s left` and `u undoes it`
-pub(super) fn cut_cause(snapshot: &Snapshot, node: Option<&Node>) -> Option<(String, &'static str)> {
+/// The faults that cut links, of one node or any.
+pub(super) fn cutting_faults<'a>(snapshot: &'a Snapshot, node: Option<&Node>) -> Vec<&'a FaultLine> {
     let is_cut = |fault: &&FaultLine| matches!(fault.kind, FaultKind::Partition | FaultKind::Cut);
     let mut faults: Vec<&FaultLine> = snapshot.faults.iter().filter(is_cut).collect();
     // A fault of other nodes is not the cause. Recordings of earlier versions do not have its nodes.
@@ -85,7 +100,12 @@ pub(super) fn cut_cause(snapshot: &Snapshot, node: Option<&Node>) -> Option<(Str
     if faults.iter().any(may_name) {
         faults.retain(may_name);
     }
-    Some(match &faults[..] {
+    faults
+}
+
+/// Those faults, and the keys that undo them: `links cut by fault #2, 17 s left` and `u undoes it`
+pub(super) fn cut_cause(snapshot: &Snapshot, node: Option<&Node>) -> Option<(String, &'static str)> {
+    Some(match &cutting_faults(snapshot, node)[..] {
         [] => return None,
         [fault] => (format!("links cut by {}", fault_label(snapshot, fault)), undo_keys(snapshot, fault)),
         faults => {
@@ -96,7 +116,7 @@ pub(super) fn cut_cause(snapshot: &Snapshot, node: Option<&Node>) -> Option<(Str
     })
 }
 
-pub(super) fn partitioned(snapshot: &Snapshot, partitions: &[Vec<&Node>], problems: &mut Vec<Problem>) {
+pub(super) fn partitioned(snapshot: &Snapshot, partitions: &[Vec<&Node>], problems: &mut Vec<Symptom>) {
     // A single node without peers is a problem of its own.
     let is_reported = |nodes: &&Vec<&Node>| nodes.len() > 1 || !has_no_peers(snapshot, nodes[0]);
     if partitions.iter().filter(is_reported).count() < 2 {
@@ -159,7 +179,7 @@ struct Branch<'a> {
     since: Duration,
 }
 
-pub(super) fn disagreement(snapshot: &Snapshot, problems: &mut Vec<Problem>) {
+pub(super) fn disagreement(snapshot: &Snapshot, problems: &mut Vec<Symptom>) {
     let is_comparable = |node: &&Node| {
         matches!(node.state, NodeState::Ok | NodeState::Lagging) && node.lag <= SIMILAR_LAG && !node.hides_blocks()
     };
@@ -206,7 +226,10 @@ pub(super) fn disagreement(snapshot: &Snapshot, problems: &mut Vec<Problem>) {
     let last_common = snapshot.fork().map_or(height.saturating_sub(depth), |fork| fork.since);
     let depth = format::plural(depth, "block", "blocks");
     let text = format!("fork since block {last_common} for {}, {depth} deep: {sides}; {advice}", time_since(snapshot, since));
-    report(problems, ProblemKind::TipsDisagree, severity, Subject::Cluster, text);
+    let headline = format!("fork since block {last_common}, {depth} deep; on branch {}: ", name(&branches[1]));
+    let advice = format!("{}{}", advice[..1].to_uppercase(), &advice[1..]);
+    report(problems, ProblemKind::TipsDisagree, severity, Subject::Cluster, text)
+        .headline(ending_with_names(&headline, &branches[1].nodes), &advice);
 }
 
 /// The number of blocks up to `height` in which two nodes differ.

@@ -1,8 +1,10 @@
 //! Ranks everything about a snapshot once, for the header, the rows, the frames, `status` and RPC.
 
+use super::bad_network::{self, BadNetwork, compares_machines};
 use super::complaints::Complaints;
 use super::condition::{Condition, is_eclipsed, own_condition};
 use super::describe_sync;
+use super::groups::{self, ProblemGroup};
 use super::links::{BadLinks, LinkTrouble};
 use super::status::{self, Finding, Status};
 use crate::state::model::{Link, LinkEnd, Node, Problem, Snapshot};
@@ -14,7 +16,9 @@ pub struct Assessment {
     /// By the index of the node.
     conditions: SmallMap<u32, Condition>,
     complaints: Complaints,
-    links: BadLinks,
+    pub(super) links: BadLinks,
+    pub(super) bad_networks: Vec<BadNetwork>,
+    problems: Vec<ProblemGroup>,
     /// Worst first.
     pub(super) findings: Vec<Finding>,
     status: Status,
@@ -27,9 +31,11 @@ impl Assessment {
 
     pub(super) fn with_problems(snapshot: &Snapshot, problems: &[Problem]) -> Self {
         let mut assessment = Self { complaints: Complaints::new(snapshot), links: BadLinks::new(snapshot), ..Self::default() };
+        assessment.bad_networks = bad_network::find(snapshot, &assessment.links);
+        assessment.problems = groups::group(snapshot, problems, &assessment.links, &assessment.bad_networks);
         assessment.conditions = assessment.rank_nodes(snapshot);
-        assessment.findings = status::findings(snapshot, &assessment, &assessment.links, problems);
-        assessment.status = status::of_run(snapshot, &assessment, problems);
+        assessment.findings = status::findings(snapshot, &assessment, problems);
+        assessment.status = status::of_run(snapshot, &assessment);
         assessment
     }
 
@@ -45,13 +51,30 @@ impl Assessment {
                 cut_off.contains(&node.index).then_some(Condition::CutOff),
                 self.complaints.about(node).map(|complaint| complaint.condition),
                 is_eclipsed(snapshot, node).then_some(Condition::Eclipsed),
-                self.links.are_half_of(node).then_some(Condition::BadLinks),
+                self.has_bad_links(snapshot, node).then_some(Condition::BadLinks),
                 node.branch.and_then(|branch| has_fork.then_some(Condition::Branch(branch))),
             ];
             let is_judged = node.is_running() && node.adversary.is_none();
             conditions.insert(node.index, if is_judged { others.into_iter().flatten().fold(own, Condition::min) } else { own });
         }
         conditions
+    }
+
+    /// The peers of a machine with a bad network aren't blamed for their links to it.
+    fn has_bad_links(&self, snapshot: &Snapshot, node: &Node) -> bool {
+        match self.bad_network(node) {
+            Some(_) => compares_machines(snapshot) || self.links.are_half_of(node),
+            None => self.bad_networks.is_empty() && self.links.are_half_of(node),
+        }
+    }
+
+    fn bad_network(&self, node: &Node) -> Option<&BadNetwork> {
+        self.bad_networks.iter().find(|network| network.node == node.index)
+    }
+
+    /// The problems, with one entry for each incident. The worst comes first.
+    pub fn problems(&self) -> &[ProblemGroup] {
+        &self.problems
     }
 
     pub fn condition(&self, node: &Node) -> Condition {
@@ -70,6 +93,9 @@ impl Assessment {
     /// Continues the word for the condition of a node, if only others know the reason: `by 3 nodes: sent an invalid block`.
     pub fn reason(&self, node: &Node) -> Option<String> {
         match self.condition(node) {
+            Condition::BadLinks if let Some(network) = self.bad_network(node) => {
+                Some(format!("to {} of its {} peers", network.poor, network.all))
+            }
             Condition::BadLinks => Some(self.links.describe_those_of(node)),
             condition => self.complaints.about(node).filter(|complaint| complaint.condition == condition).map(|it| it.describe()),
         }

@@ -1,6 +1,6 @@
-//! The mean time between the latest blocks.
+//! Tells how fast the chain grows at present.
 
-use rumormill_scenario::state::model::{BlockPlace, ChainBlock, Node, Severity, Snapshot};
+use crate::state::model::{BlockPlace, ChainBlock, Node, Severity, Snapshot};
 use std::time::Duration;
 
 /// Blocks over which the time between them is averaged.
@@ -10,9 +10,13 @@ const MIN_INTERVALS: u32 = 4;
 /// After this many mean intervals without a block, the mean no longer holds. By chance, one block in 400 takes that long.
 const OVERDUE: u32 = 6;
 
-/// Follows the blocks that all nodes have, and then a `branch`, or else the first one. Those from before a break in mining don't
+/// The mean time between the latest blocks. It follows those that all nodes have, and then a `branch`, or else the first one. Those from before a break in mining don't
 /// count. `None` if too few are left, or if the chain has halted.
-pub(super) fn block_time(snapshot: &Snapshot, branch: Option<u8>) -> Option<Duration> {
+pub fn block_time(snapshot: &Snapshot, branch: Option<u8>) -> Option<Duration> {
+    if !snapshot.lost_miners().is_empty() {
+        return None;
+    }
+
     let now = snapshot.clock.elapsed;
     let mining_time = mining_time(snapshot)?;
     let chain = snapshot.chain.iter().rev().filter(|block| is_followed(block, branch));
@@ -55,7 +59,7 @@ fn awake_since(node: &Node) -> Duration {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use rumormill_scenario::state::model::{Clock, Mining, NodeState, TrackRecord, Trouble};
+    use crate::state::model::{Clock, Mining, NodeState, TrackRecord, Trouble};
 
     const SECOND: Duration = Duration::from_secs(1);
 

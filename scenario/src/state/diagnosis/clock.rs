@@ -1,7 +1,8 @@
 //! Nodes whose clock is behind their own chain.
 
 use super::report;
-use crate::state::model::{Node, Problem, ProblemKind, Severity, Snapshot, Subject};
+use super::symptom::Symptom;
+use crate::state::model::{Node, ProblemKind, Severity, Snapshot, Subject};
 use rumormill_node::proto::Failure;
 
 /// What a running node says about it, if its clock is behind.
@@ -14,7 +15,7 @@ pub(super) fn clock_failure(node: &Node) -> Option<&str> {
 }
 
 /// Reports them together, because the nodes of a cluster share one clock.
-pub(super) fn behind_chain(snapshot: &Snapshot, problems: &mut Vec<Problem>) {
+pub(super) fn behind_chain(snapshot: &Snapshot, problems: &mut Vec<Symptom>) {
     let mut affected = snapshot.nodes.iter().filter_map(|node| Some((node, clock_failure(node)?)));
     let Some((first, error)) = affected.next() else { return };
 

@@ -1,5 +1,6 @@
 //! The conditions that a node can be in: their ranking, their words, and when each applies.
 
+use super::absence::is_unreachable;
 use super::has_no_peers;
 use super::readiness::{is_alone, is_failing, needs_peers};
 use crate::state::model::{Node, NodeState, RunKind, Severity, Snapshot, SyncStatus};
@@ -12,6 +13,8 @@ pub enum Condition {
     Down,
     /// It doesn't answer its watcher, and may still run.
     NoAnswer,
+    /// Its watcher has lost it, but its peers still reach it.
+    Unreachable,
     /// A fault has frozen it.
     Paused,
     /// Faults cut all its links.
@@ -65,6 +68,7 @@ impl Condition {
         match self {
             Self::Down => "down",
             Self::NoAnswer => "no answer",
+            Self::Unreachable => "unreachable",
             Self::Paused => "paused",
             Self::CutOff => "cut off",
             Self::Banned => "banned",
@@ -128,6 +132,7 @@ impl Condition {
 /// The condition of a node as far as its own reports go.
 pub(super) fn own_condition(snapshot: &Snapshot, node: &Node) -> Condition {
     let of_sync = match node.sync_status() {
+        SyncStatus::NotRunning if is_unreachable(snapshot, node) => return Condition::Unreachable,
         SyncStatus::NotRunning if node.is_silent => return Condition::NoAnswer,
         SyncStatus::NotRunning if node.has_stopped_cleanly => return Condition::Stopped,
         SyncStatus::NotRunning if node.state == NodeState::Down => return Condition::Down,

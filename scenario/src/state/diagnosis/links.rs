@@ -1,12 +1,14 @@
 //! Judges links. One that is silent or keeps dropping is a problem even while both its ends are in sync.
 //!
 //! A link isn't blamed for what a known cause explains: a node at either end that is down, frozen or an adversary, a restart of the
-//! other end, or a fault that cuts it.
+//! other end, a ban, or a fault that cuts it.
 
+use super::bad_network::has_late_pongs;
+use super::symptom::Symptom;
 use super::{in_peers, report_with_keys, time_since};
 use crate::state::limits::BREAKS_WINDOW;
-use crate::state::model::{BrokenLink, Link, LinkEnd, Node, Problem, ProblemKind, Severity, Snapshot, Subject};
-use crate::values::format::{self, plural};
+use crate::state::model::{BrokenLink, Link, LinkEnd, Node, Peer, ProblemKind, Severity, Snapshot, Subject};
+use crate::values::format::{self, exact, plural};
 use rumormill_node::chain::NodeId;
 use rumormill_node::small_map::SmallMap;
 use std::time::Duration;
@@ -17,6 +19,8 @@ const SILENCE: Duration = Duration::from_secs(3);
 const BREAKS: u64 = 3;
 /// It has recovered if it hasn't broken for this long.
 const RECOVERY: Duration = Duration::from_secs(60);
+/// Until then, it is said to have held once it has been connected and quick for this long.
+const HOLDING: Duration = Duration::from_secs(20);
 /// Bad links that are listed one by one. A bad network has hundreds.
 const LISTED: usize = 8;
 /// Measured packet loss that is worth naming as a cause, in parts per million.
@@ -34,23 +38,26 @@ pub enum LinkTrouble {
 
 /// The far end of a link. Between two observed nodes, that is the one with the higher index.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-enum FarEnd {
+pub(super) enum FarEnd {
     Node(u32),
     Peer(NodeId),
 }
 
+/// An observed node, and the far end of one of its links.
+pub(super) type Ends = (u32, FarEnd);
+
 #[derive(Debug)]
-pub(super) struct BadLink {
+struct BadLink {
     /// The names of the node that has reported it, and of its peer.
-    pub names: [String; 2],
-    pub trouble: LinkTrouble,
+    names: [String; 2],
+    trouble: LinkTrouble,
     kind: ProblemKind,
     subject: Subject,
 }
 
 #[derive(Debug, Default)]
 pub(super) struct BadLinks {
-    links: SmallMap<(u32, FarEnd), BadLink>,
+    links: SmallMap<Ends, BadLink>,
     /// The number of bad links of each node, and how many of them have no connection at the moment.
     of_nodes: SmallMap<u32, (usize, usize)>,
 }
@@ -128,8 +135,42 @@ impl BadLinks {
         }
     }
 
-    pub(super) fn iter(&self) -> impl Iterator<Item = &BadLink> {
-        self.links.values()
+    pub(super) fn ends(&self) -> impl Iterator<Item = Ends> {
+        self.links.keys().copied()
+    }
+
+    /// For how long all bad links have been well again, if that is long enough to suggest that their cause is gone.
+    pub(super) fn held_for(&self, snapshot: &Snapshot) -> Option<Duration> {
+        let mut shortest = None;
+        for (ends, link) in self.links.iter() {
+            let node = snapshot.node(ends.0)?;
+            let peer = node.peers.iter().find(|peer| peer.is_ready && ends_of(node, peer) == Some(*ends))?;
+            let held = snapshot.clock.elapsed.saturating_sub(peer.connected_at);
+            let is_well =
+                matches!(link.trouble, LinkTrouble::Dropping(_)) && peer.silent_since.is_none() && !has_late_pongs(peer);
+            if !is_well || held < HOLDING {
+                return None;
+            }
+            shortest = Some(held.min(shortest.unwrap_or(held)));
+        }
+        shortest
+    }
+
+    /// All of them in one sentence, if there are any: `2 links keep dropping`
+    pub(super) fn summary(&self, snapshot: &Snapshot) -> Option<String> {
+        let first = self.links.values().next()?.names.join("-");
+        let count = self.links.len() as u64;
+        let silent = self.links.values().filter(|link| matches!(link.trouble, LinkTrouble::Silent(_))).count() as u64;
+
+        Some(match (count, silent, self.held_for(snapshot).map(format::duration)) {
+            (1, _, Some(time)) => format!("link {first} dropped {time} ago"),
+            (_, _, Some(time)) => format!("{} links dropped until {time} ago", exact(count)),
+            (1, 1, _) => format!("link {first} is silent"),
+            (1, ..) => format!("link {first} keeps dropping"),
+            (_, 0, _) => format!("{} links keep dropping", exact(count)),
+            _ if silent == count => format!("{} links are silent", exact(count)),
+            _ => format!("{} links are bad", exact(count)),
+        })
     }
 
     pub(super) fn between(&self, one: u32, other: u32) -> Option<LinkTrouble> {
@@ -156,8 +197,15 @@ impl BadLinks {
     }
 }
 
-fn between(one: u32, other: u32) -> (u32, FarEnd) {
+pub(super) fn between(one: u32, other: u32) -> Ends {
     (one.min(other), FarEnd::Node(one.max(other)))
+}
+
+pub(super) fn ends_of(node: &Node, peer: &Peer) -> Option<Ends> {
+    Some(match peer.node {
+        Some(other) => between(node.index, other),
+        None => (node.index, FarEnd::Peer(peer.id.parse().ok()?)),
+    })
 }
 
 fn is_connected(node: &Node, far: FarEnd) -> bool {
@@ -168,17 +216,17 @@ fn is_connected(node: &Node, far: FarEnd) -> bool {
     }
 }
 
-fn is_judged(node: &Node) -> bool {
+pub(super) fn is_judged(node: &Node) -> bool {
     node.is_running() && !node.is_paused && node.adversary.is_none()
 }
 
 /// Whether nothing that is known keeps a node from hearing another.
 fn is_open_to(snapshot: &Snapshot, node: &Node, other: u32) -> bool {
     let is_cut = snapshot.link(node.index, other).is_some_and(|link| link.cut);
-    !is_cut && snapshot.node(other).is_some_and(is_judged)
+    !is_cut && !snapshot.has_ban_between(node.index, other) && snapshot.node(other).is_some_and(is_judged)
 }
 
-fn is_explained(snapshot: &Snapshot, node: &Node, broken: &BrokenLink) -> bool {
+pub(super) fn is_explained(snapshot: &Snapshot, node: &Node, broken: &BrokenLink) -> bool {
     let Some(other) = broken.node else { return false };
     // The connection to its last run can outlive the start of the next one.
     let has_restarted = snapshot.node(other).is_some_and(|other| broken.at <= other.started_at.saturating_add(SILENCE));
@@ -193,9 +241,10 @@ impl Snapshot {
     }
 }
 
-pub(super) fn report_bad(snapshot: &Snapshot, problems: &mut Vec<Problem>) {
+pub(super) fn report_bad(snapshot: &Snapshot, problems: &mut Vec<Symptom>) {
     let bad = BadLinks::new(snapshot);
     let unlisted = bad.links.len().saturating_sub(LISTED);
+    let held = bad.held_for(snapshot);
 
     for (position, ((near, far), link)) in bad.links.iter().take(LISTED).enumerate() {
         let [one, other] = &link.names;
@@ -221,7 +270,14 @@ pub(super) fn report_bad(snapshot: &Snapshot, problems: &mut Vec<Problem>) {
         if position + 1 == LISTED && unlisted > 0 {
             text.push_str(&format!("; {} too", plural(unlisted as u64, "other link is bad", "other links are bad")));
         }
-        report_with_keys(problems, link.kind.clone(), Severity::Warning, link.subject, text, &in_peers("the peers"));
+
+        let state = match (link.trouble, held) {
+            (LinkTrouble::Silent(since), _) => format!("has been silent for {}", time_since(snapshot, since)),
+            (LinkTrouble::Dropping(_), Some(held)) => format!("has held again for {}", format::duration(held)),
+            (LinkTrouble::Dropping(times), None) => format!("keeps dropping: {times} times so far"),
+        };
+        report_with_keys(problems, link.kind.clone(), Severity::Warning, link.subject, text, &in_peers("the peers"))
+            .headline(format!("the link {one}-{other} {state}"), "");
     }
 }
 
@@ -257,11 +313,13 @@ mod tests {
         assert_eq!(trouble(&mut with_breaks(&[10, 20, 309]), 310_000), None);
 
         let mut run = with_breaks(&[10, 20, 30]);
+        assert_eq!(Assessment::new(&run.snapshot(49_999)).status().text, "link n0-n1 keeps dropping");
+        assert_eq!(Assessment::new(&run.snapshot(50_000)).status().text, "link n0-n1 dropped 20 s ago");
         let snapshot = run.snapshot(89_999);
         let assessment = Assessment::new(&snapshot);
         let conditions: Vec<_> = snapshot.nodes.iter().map(|node| assessment.condition(node)).collect();
         assert_eq!(conditions, [Condition::BadLinks, Condition::BadLinks, Condition::InSync]);
-        assert_eq!(assessment.status().text, "link n0-n1 keeps dropping");
+        assert_eq!(assessment.status().text, "link n0-n1 dropped 59 s ago");
         assert_eq!(assessment.status_of(&snapshot, &snapshot.nodes[0]).text, "bad links to 1 of its 2 peers");
         assert_eq!(trouble(&mut run, 90_000), None);
     }

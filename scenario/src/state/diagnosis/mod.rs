@@ -1,15 +1,16 @@
 //! Judges a snapshot. Nothing else does: the dashboard, `status` and RPC only show the results.
 //!
 //! [`diagnose`] lists the problems, each with its cause and remedy. An [`Assessment`] puts each node in its worst [`Condition`], finds
-//! the bad links, and sums up the run in a [`Status`].
+//! the bad links, puts the problems of one incident into one [`ProblemGroup`], and sums up the run in a [`Status`]. `episodes` does the same
+//! for events, with the help of a `History` of the snapshots.
 //!
 //! To avoid false alarms, changes within [`SETTLED`] do not count as disagreement, and two blocks found at the same time are a
 //! race until the next block, not a split.
 
 use crate::state::limits::REPUTATION_WINDOW;
 use crate::state::model::{
-    Ban, ExpectationLine, FaultKind, FaultLine, Node, NodeState, Outbox, Peer, Penalties, Problem, ProblemKind, RunKind,
-    Severity, Snapshot, Subject, Verdict,
+    Ban, ExpectationLine, FaultKind, FaultLine, Node, NodeState, Outbox, Peer, Penalties, Problem, ProblemKind, Severity,
+    Snapshot, Subject, Verdict,
 };
 use crate::values::format;
 use rumormill_node::shared_sort::SharedSort;
@@ -17,12 +18,18 @@ use std::cmp::Reverse;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+mod absence;
 mod agreement;
 mod assessment;
+mod bad_network;
+mod block_time;
 mod clock;
 mod complaints;
 mod condition;
+pub(super) mod episodes;
 mod fork;
+mod groups;
+mod history;
 mod isolation;
 mod link_states;
 mod links;
@@ -31,19 +38,25 @@ pub(super) mod payment_warnings;
 mod payments;
 mod peers;
 mod readiness;
+mod split;
 mod status;
+mod symptom;
 mod sync;
 
 pub(crate) use agreement::partitions;
 use agreement::{disagreement, partitioned};
 pub use assessment::Assessment;
+pub use block_time::block_time;
 pub use condition::Condition;
+pub use groups::ProblemGroup;
+pub(super) use history::History;
 pub use isolation::has_no_peers;
 pub use link_states::{LinkState, LinkStates, slow_latency};
 pub use links::LinkTrouble;
 pub use readiness::{CONFIGURATION, CatchUp, OPEN_FILES, RPC_PORT, disabling_failure, unready};
 use readiness::{failures, warnings};
 pub use status::{Status, health};
+use symptom::{Headline, Symptom, report, report_with_keys};
 pub use sync::{describe_sync, explain_obstacle};
 
 /// More recent changes may not have reached all nodes yet.
@@ -65,12 +78,16 @@ const SLOW_RTT: Duration = Duration::from_secs(2);
 /// Measured links needed to report that all are slow.
 const MIN_MEASURED_LINKS: usize = 3;
 
-const PROTOCOL_IS_IDLE: &str = "the protocol has built none. Check its log, and whether enough of its nodes run";
+const CHECK_PROTOCOL: &str = "Check its log, and whether enough of its nodes run";
 
 /// All problems, worst first.
 pub fn diagnose(snapshot: &Snapshot) -> Vec<Problem> {
+    symptoms(snapshot).into_iter().map(|symptom| symptom.problem).collect()
+}
+
+fn symptoms(snapshot: &Snapshot) -> Vec<Symptom> {
     let mut problems = Vec::new();
-    nodes_down(snapshot, &mut problems);
+    absence::nodes_down(snapshot, &mut problems);
     let partitions = partitions(snapshot);
     partitioned(snapshot, &partitions, &mut problems);
     if partitions.len() < 2 {
@@ -101,7 +118,7 @@ pub fn diagnose(snapshot: &Snapshot) -> Vec<Problem> {
     peers::flooding(snapshot, &mut problems);
     warnings(snapshot, &mut problems);
     // The sort is stable, so that lines do not jump.
-    problems.shared_sort_by_key(|problem| Reverse(problem.severity));
+    problems.shared_sort_by_key(|symptom| Reverse(symptom.problem.severity));
     problems
 }
 
@@ -117,21 +134,6 @@ fn behind(blocks: u64) -> String {
 /// The time since a moment, as text.
 fn time_since(snapshot: &Snapshot, since: Duration) -> String {
     format::duration(snapshot.clock.elapsed.saturating_sub(since))
-}
-
-fn report(problems: &mut Vec<Problem>, kind: ProblemKind, severity: Severity, subject: Subject, text: String) {
-    report_with_keys(problems, kind, severity, subject, text, "");
-}
-
-fn report_with_keys(
-    problems: &mut Vec<Problem>,
-    kind: ProblemKind,
-    severity: Severity,
-    subject: Subject,
-    text: String,
-    keys: &str,
-) {
-    problems.push(Problem { kind, severity, text, keys: keys.to_owned(), subject });
 }
 
 /// The keys that show something in the Peers view, once the node of the problem is selected.
@@ -161,7 +163,7 @@ fn undo_keys(snapshot: &Snapshot, fault: &FaultLine) -> &'static str {
     }
 }
 
-fn paused(snapshot: &Snapshot, problems: &mut Vec<Problem>) {
+fn paused(snapshot: &Snapshot, problems: &mut Vec<Symptom>) {
     for node in snapshot.nodes.iter().filter(|node| node.is_running()) {
         if let Some(fault) = snapshot.active_fault(FaultKind::Pause, node.index) {
             let keys = undo_keys(snapshot, fault);
@@ -172,46 +174,12 @@ fn paused(snapshot: &Snapshot, problems: &mut Vec<Problem>) {
     }
 }
 
-fn nodes_down(snapshot: &Snapshot, problems: &mut Vec<Problem>) {
-    for node in snapshot.nodes.iter().filter(|node| node.state == NodeState::Down && !node.has_stopped_cleanly) {
-        let reason = node.reason.as_deref().unwrap_or("unknown reason");
-        let fault = snapshot.active_fault(FaultKind::Kill, node.index);
-        let back = fault.and_then(|fault| fault.time_left(snapshot.clock.elapsed));
-        let back = back.map(|left| format!("; back in {}", format::duration(left))).unwrap_or_default();
-        // Members of a class run on other machines.
-        let keys = if snapshot.controls.faults && snapshot.ranking.is_none() {
-            "Press r to restart it".to_owned()
-        } else if snapshot.kind == RunKind::Watch && !snapshot.is_single() {
-            let dismiss = if snapshot.controls.peers && !node.is_silent { ", and D dismisses it" } else { "" };
-            format!("Enter shows its last log lines{dismiss}")
-        } else {
-            in_log(snapshot, "its last log lines")
-        };
-        let (name, time) = (&node.name, time_since(snapshot, node.state_since));
-        let is_linked = snapshot.nodes.iter().flat_map(|other| &other.peers).any(|peer| peer.node == Some(node.index));
-        let (severity, text) = match node.is_silent {
-            true if is_linked => {
-                (Severity::Warning, format!("{name} hasn't answered for {time}, but its peers are still connected to it"))
-            }
-            // A timeout would only say the same thing again. Recordings hold reasons as text.
-            true if reason.starts_with("no answer") => (Severity::Warning, format!("{name} hasn't answered for {time}")),
-            true => (Severity::Warning, format!("{name} hasn't answered for {time}: {reason}")),
-            // Nobody knows since when.
-            false if snapshot.kind == RunKind::Watch && node.id.is_empty() => {
-                (Severity::Critical, format!("{name} is down: {reason}"))
-            }
-            false => (Severity::Critical, format!("{name} down {time}: {reason}{back}")),
-        };
-        report_with_keys(problems, ProblemKind::NodeDown, severity, Subject::Node(node.index), text, &keys);
-    }
-}
-
 /// Missed expectations with their positions.
 fn missed_expectations(snapshot: &Snapshot) -> impl Iterator<Item = (usize, &ExpectationLine)> {
     snapshot.expectations.iter().enumerate().filter(|(_, line)| line.verdict == Verdict::Missed)
 }
 
-fn expectations(snapshot: &Snapshot, problems: &mut Vec<Problem>) {
+fn expectations(snapshot: &Snapshot, problems: &mut Vec<Symptom>) {
     for (position, line) in missed_expectations(snapshot) {
         let measured = if line.measured.is_empty() { String::new() } else { format!(" (measured: {})", line.measured) };
         let text = format!("missed: {}{measured}", line.text);
@@ -219,7 +187,7 @@ fn expectations(snapshot: &Snapshot, problems: &mut Vec<Problem>) {
     }
 }
 
-fn overload(snapshot: &Snapshot, problems: &mut Vec<Problem>) {
+fn overload(snapshot: &Snapshot, problems: &mut Vec<Symptom>) {
     let load = &snapshot.load;
     if load.lag >= MIN_RUN_LAG {
         let cpu = load.cpu_percent.map(|percent| format!(", CPU {percent:.0}%")).unwrap_or_default();
@@ -227,7 +195,8 @@ fn overload(snapshot: &Snapshot, problems: &mut Vec<Problem>) {
         let late = format::millis(load.lag);
         let text =
             format!("this machine is overloaded: run fewer nodes{slower}. The run is {late} late{cpu}, and all nodes look slow");
-        report(problems, ProblemKind::Overload, Severity::Warning, Subject::Cluster, text);
+        report(problems, ProblemKind::Overload, Severity::Warning, Subject::Cluster, text)
+            .headline(format!("this machine is overloaded, so the run is {late} late"), &format!("Run fewer nodes{slower}"));
         return;
     }
     let measured = || snapshot.links.iter().filter(|link| !link.cut).filter_map(|link| Some((link.rtt?, link.configured)));
@@ -241,11 +210,12 @@ fn overload(snapshot: &Snapshot, problems: &mut Vec<Problem>) {
         rtts.sort_unstable();
         let median = format::millis(rtts[rtts.len() / 2]);
         let text = format!("every link is slow, median RTT {median}: suspect this machine, not the nodes");
-        report(problems, ProblemKind::SlowLinks, Severity::Warning, Subject::Cluster, text);
+        report(problems, ProblemKind::SlowLinks, Severity::Warning, Subject::Cluster, text)
+            .headline(format!("this machine may be overloaded: every link is slow, about {median}"), "");
     }
 }
 
-fn unstored(snapshot: &Snapshot, problems: &mut Vec<Problem>) {
+fn unstored(snapshot: &Snapshot, problems: &mut Vec<Symptom>) {
     // Nodes of older versions do not report failures.
     let is_affected = |node: &&Node| node.is_running() && node.unstored_blocks > 0 && node.failures.is_empty();
     for node in snapshot.nodes.iter().filter(is_affected) {
@@ -257,7 +227,7 @@ fn unstored(snapshot: &Snapshot, problems: &mut Vec<Problem>) {
 }
 
 /// Reports each banned peer once, regardless of the number of nodes that banned it.
-fn bans(snapshot: &Snapshot, problems: &mut Vec<Problem>) {
+fn bans(snapshot: &Snapshot, problems: &mut Vec<Symptom>) {
     let mut bans: BTreeMap<&str, Vec<(&Node, &Ban)>> = BTreeMap::new();
     for node in &snapshot.nodes {
         for ban in node.bans.iter().filter(|ban| ban.until > snapshot.clock.elapsed) {
@@ -272,7 +242,11 @@ fn bans(snapshot: &Snapshot, problems: &mut Vec<Problem>) {
         let text = format!("{} banned by {}{more} for another {left}: {}", ban.name, node.name, ban.reason);
         let keys = in_peers(&format!("the bans{unban}"));
         let severity = if banned_by.iter().all(|(_, ban)| ban.is_by_user) { Severity::Notice } else { Severity::Warning };
-        report_with_keys(problems, ProblemKind::Banned(id.to_owned()), severity, Subject::Node(node.index), text, &keys);
+        report_with_keys(problems, ProblemKind::Banned(id.to_owned()), severity, Subject::Node(node.index), text, &keys)
+            .headline(
+                format!("{} is banned ({}) by {}{more}", ban.name, ban.reason, node.name),
+                &format!("The ban ends in {left}"),
+            );
     }
 }
 
@@ -285,7 +259,7 @@ fn recent_penalties(snapshot: &Snapshot, peer: &Peer) -> impl Iterator<Item = Pe
 }
 
 /// Reports each peer with falling reputation once, regardless of the number of nodes that penalized it.
-fn reputation(snapshot: &Snapshot, problems: &mut Vec<Problem>) {
+fn reputation(snapshot: &Snapshot, problems: &mut Vec<Symptom>) {
     let mut penalized: BTreeMap<&str, Vec<(&Node, &Peer, f64)>> = BTreeMap::new();
     for node in &snapshot.nodes {
         for peer in &node.peers {
@@ -309,15 +283,17 @@ fn reputation(snapshot: &Snapshot, problems: &mut Vec<Problem>) {
             1 => reason.clone(),
             count => format!("{reason} ({count} times)"),
         };
+        let latest = reasons.first().map(|(reason, _)| reason.clone()).unwrap_or_default();
         let reasons = reasons.iter().take(2).map(reason).collect::<Vec<_>>().join(", ");
         let more = if penalized_by.len() > 1 { format!(" and {} more", penalized_by.len() - 1) } else { String::new() };
         let text = format!("{} lost {loss:.0} reputation at {}{more}: {reasons}", peer.name, node.name);
         let subject = Subject::Peer { node: node.index, connection: peer.connection };
-        report(problems, ProblemKind::LowReputation, Severity::Warning, subject, text);
+        report(problems, ProblemKind::LowReputation, Severity::Warning, subject, text)
+            .headline(format!("{} is penalized ({latest}) by {}{more}", peer.name, node.name), "");
     }
 }
 
-fn full_outboxes(snapshot: &Snapshot, problems: &mut Vec<Problem>) {
+fn full_outboxes(snapshot: &Snapshot, problems: &mut Vec<Symptom>) {
     for node in &snapshot.nodes {
         for peer in &node.peers {
             let Outbox { messages, bytes, .. } = peer.outbox;
@@ -326,7 +302,8 @@ fn full_outboxes(snapshot: &Snapshot, problems: &mut Vec<Problem>) {
                 let cause = "It reads slowly or its link has little bandwidth";
                 let text = format!("{} cannot keep up with {}: {queued}. {cause}", peer.name, node.name);
                 let subject = Subject::Peer { node: node.index, connection: peer.connection };
-                report(problems, ProblemKind::FullOutbox, Severity::Warning, subject, text);
+                let headline = format!("{} can't keep up: {} wait for it at {}", peer.name, format::bytes(bytes), node.name);
+                report(problems, ProblemKind::FullOutbox, Severity::Warning, subject, text).headline(headline, cause);
             }
         }
     }
@@ -338,24 +315,28 @@ fn is_driven_by_protocol(snapshot: &Snapshot) -> bool {
     (has_decided || snapshot.sequence.is_some()) && snapshot.nodes.iter().all(|node| node.mining.is_none())
 }
 
-fn no_miner(snapshot: &Snapshot, problems: &mut Vec<Problem>) {
+fn no_miner(snapshot: &Snapshot, problems: &mut Vec<Symptom>) {
     let running = || snapshot.nodes.iter().filter(|node| node.is_running());
     let has_miner = running().any(|node| node.mining.is_some_and(|mining| mining.tries_per_second > 0));
     let Some(since) = running().map(|node| node.tip_since).max() else { return };
     // External peers may mine.
     if !has_miner && snapshot.external_peers.is_empty() && since.saturating_add(NO_BLOCK) <= snapshot.clock.elapsed {
         let time = time_since(snapshot, since);
-        let text = if is_driven_by_protocol(snapshot) {
-            format!("no new block for {time}: {PROTOCOL_IS_IDLE}")
+        let (text, cause, advice) = if is_driven_by_protocol(snapshot) {
+            let text = format!("no new block for {time}: the protocol has built none. {CHECK_PROTOCOL}");
+            (text, "the protocol is idle".to_owned(), CHECK_PROTOCOL)
         } else {
-            format!("no node is mining: no new block for {time}. Start a node that mines")
+            let text = format!("no node is mining: no new block for {time}. Start a node that mines");
+            let cause = absence::describe_lost_miners(&snapshot.lost_miners());
+            (text, cause.unwrap_or_else(|| "no node is mining".to_owned()), "Start a node that mines")
         };
-        report(problems, ProblemKind::NoMiner, Severity::Warning, Subject::Cluster, text);
+        report(problems, ProblemKind::NoMiner, Severity::Warning, Subject::Cluster, text)
+            .headline(format!("{cause}: no new block for {time}"), advice);
     }
 }
 
 /// No node has had a new block for much longer than the block time.
-fn chain_stalled(snapshot: &Snapshot, problems: &mut Vec<Problem>) {
+fn chain_stalled(snapshot: &Snapshot, problems: &mut Vec<Symptom>) {
     let running: Vec<_> = snapshot.nodes.iter().filter(|node| node.is_running()).collect();
     if running.iter().all(|node| clock::clock_failure(node).is_some()) {
         return; // Reported by `behind_chain`.
@@ -374,28 +355,43 @@ fn chain_stalled(snapshot: &Snapshot, problems: &mut Vec<Problem>) {
     // How long the miners need on average, if that explains it.
     let needed =
         stall.hashes.map(|hashes| Duration::from_secs(hashes / tries.max(1))).filter(|time| *time > stall.block_time * 2);
-    let cause = match (stall.ahead, needed, stall.hashes) {
-        (Some(ahead), ..) => format!(
-            "the last blocks are {} ahead of the clock, and none can follow before that time. Check the clock of this machine",
-            format::duration(ahead)
+    let (headline, cause) = match (stall.ahead, needed, stall.hashes) {
+        (Some(ahead), ..) => (
+            "the chain is ahead of the clock",
+            format!(
+                "the last blocks are {} ahead of the clock, and none can follow before that time. Check the clock of this machine",
+                format::duration(ahead)
+            ),
         ),
-        _ if is_driven_by_protocol(snapshot) => PROTOCOL_IS_IDLE.to_owned(),
-        _ if tries == 0 => "no node here mines, and the peers send none. Start mining, or connect to other nodes".to_owned(),
-        (_, Some(needed), Some(hashes)) => format!(
-            "it takes {} hashes, for which the miners need {} on average. Start more miners, or request a block every few seconds (RPC \
-             method mining_mine), which lowers the difficulty",
-            format::count(hashes),
-            format::duration(needed)
+        _ if is_driven_by_protocol(snapshot) => {
+            ("the protocol is idle", format!("the protocol has built none. {CHECK_PROTOCOL}"))
+        }
+        _ if tries == 0 => (
+            "no miner is in reach",
+            "no node here mines, and the peers send none. Start mining, or connect to other nodes".to_owned(),
         ),
-        _ => "the miners of the last blocks have left. Start others".to_owned(),
+        (_, Some(needed), Some(hashes)) => (
+            "the difficulty is too high for the miners",
+            format!(
+                "it takes {} hashes, for which the miners need {} on average. Start more miners, or request a block every few seconds \
+                 (RPC method mining_mine), which lowers the difficulty",
+                format::count(hashes),
+                format::duration(needed)
+            ),
+        ),
+        _ => ("the miners have left", "the miners of the last blocks have left. Start others".to_owned()),
     };
     let expected = match stall.block_time {
         time if time < Duration::from_secs(1) => format::millis(time),
         time => format::duration(time + Duration::from_millis(500)),
     };
-    let text = format!("no new block for {}, expected every {expected}: {cause}", time_since(snapshot, since));
-    report(problems, ProblemKind::ChainStalled, Severity::Warning, Subject::Cluster, text);
+    let time = time_since(snapshot, since);
+    let text = format!("no new block for {time}, expected every {expected}: {cause}");
+    report(problems, ProblemKind::ChainStalled, Severity::Warning, Subject::Cluster, text)
+        .headline(format!("{headline}: no new block for {time}"), &Headline::of_text(&cause).advice);
 }
 
+#[cfg(test)]
+mod incident_tests;
 #[cfg(test)]
 mod tests;

@@ -1,15 +1,16 @@
 //! Payments that a reorg has reversed.
 
 use super::payment_status::describe_payment;
+use super::symptom::Symptom;
 use super::{report, time_since};
-use crate::state::model::{PaymentStatus, Problem, ProblemKind, Severity, Snapshot, Subject};
+use crate::state::model::{PaymentStatus, ProblemKind, Severity, Snapshot, Subject};
 use rumormill_node::shared_sort::SharedSort;
 
 /// Reversals that are listed one by one. A deep reorg can cause hundreds.
 const LISTED: usize = 5;
 
 /// Reports each recent reversal. Only those of the nodes' own payments affect the health.
-pub(super) fn reversed(snapshot: &Snapshot, problems: &mut Vec<Problem>) {
+pub(super) fn reversed(snapshot: &Snapshot, problems: &mut Vec<Symptom>) {
     let is_recent = |until| until > snapshot.clock.elapsed;
     let mut payments: Vec<_> = snapshot.payments.iter().filter(|payment| payment.warns_until.is_some_and(is_recent)).collect();
     payments.shared_sort_by_key(|payment| !(payment.is_received || payment.is_kept));

@@ -1,12 +1,13 @@
 //! Notices about peers that are in trouble while the node that observes them is healthy.
 
+use super::symptom::Symptom;
 use super::{report, time_since};
-use crate::state::model::{Peer, PeerTrouble, Problem, ProblemKind, RunKind, Severity, Snapshot, Subject};
+use crate::state::model::{Peer, PeerTrouble, ProblemKind, RunKind, Severity, Snapshot, Subject};
 use crate::values::format;
 use std::collections::BTreeSet;
 
 /// Reports each silent peer once. If it is observed, either it or the link has a problem of its own.
-pub(super) fn silent(snapshot: &Snapshot, problems: &mut Vec<Problem>) {
+pub(super) fn silent(snapshot: &Snapshot, problems: &mut Vec<Symptom>) {
     let mut reported = BTreeSet::new();
     for node in &snapshot.nodes {
         for peer in node.peers.iter().filter(|peer| peer.node.is_none()) {
@@ -23,7 +24,7 @@ pub(super) fn silent(snapshot: &Snapshot, problems: &mut Vec<Problem>) {
 }
 
 /// Reports each flooding peer once. An experiment floods its nodes on purpose.
-pub(super) fn flooding(snapshot: &Snapshot, problems: &mut Vec<Problem>) {
+pub(super) fn flooding(snapshot: &Snapshot, problems: &mut Vec<Symptom>) {
     if snapshot.kind == RunKind::Experiment {
         return;
     }
@@ -36,10 +37,10 @@ pub(super) fn flooding(snapshot: &Snapshot, problems: &mut Vec<Problem>) {
             {
                 let kind = commonest_kind(peer).map(|kind| format!("; most of its messages were of the kind \"{kind}\""));
                 let rate = format::exact(rate);
-                let text =
-                    format!("{} floods {} with {rate} messages a second{}", peer.name, node.name, kind.unwrap_or_default());
+                let headline = format!("{} floods {} with {rate} messages a second", peer.name, node.name);
+                let text = format!("{headline}{}", kind.unwrap_or_default());
                 let subject = Subject::Peer { node: node.index, connection: peer.connection };
-                report(problems, ProblemKind::PeerFlooding, Severity::Notice, subject, text);
+                report(problems, ProblemKind::PeerFlooding, Severity::Notice, subject, text).headline(headline, "");
             }
         }
     }

@@ -1,14 +1,16 @@
 //! What nodes report about their own condition, and whether they are ready.
 
+use super::isolation::is_rid_of_twin;
+use super::symptom::Symptom;
 use super::{behind, explain_obstacle, report, time_since};
-use crate::state::model::{Node, NodeState, Problem, ProblemKind, Severity, Snapshot, Subject, SyncStatus};
+use crate::state::model::{Node, NodeState, ProblemKind, Severity, Snapshot, Subject, SyncStatus};
 use rumormill_node::proto::Failure;
 use rumormill_node::small_map::SmallMap;
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
 /// Time for which a warning is shown.
-const RECENT: Duration = Duration::from_secs(300);
+pub(super) const RECENT: Duration = Duration::from_secs(300);
 /// With these failures, a node loses its new blocks when it stops, or may not get any.
 const DISABLING: [&str; 2] = [Failure::STORE, Failure::CLOCK];
 
@@ -113,7 +115,7 @@ pub fn disabling_failure(node: &Node) -> Option<&str> {
     Some(error)
 }
 
-pub(super) fn failures(snapshot: &Snapshot, problems: &mut Vec<Problem>) {
+pub(super) fn failures(snapshot: &Snapshot, problems: &mut Vec<Symptom>) {
     for node in snapshot.nodes.iter().filter(|node| node.is_running()) {
         // `behind_chain` reports the clock.
         for (part, error) in node.failures.iter().filter(|(part, _)| part != Failure::CLOCK) {
@@ -125,11 +127,11 @@ pub(super) fn failures(snapshot: &Snapshot, problems: &mut Vec<Problem>) {
 }
 
 /// Reports each recent warning once, regardless of the number of nodes that gave it.
-pub(super) fn warnings(snapshot: &Snapshot, problems: &mut Vec<Problem>) {
+pub(super) fn warnings(snapshot: &Snapshot, problems: &mut Vec<Symptom>) {
     let mut warnings: SmallMap<&str, Vec<(&Node, Duration)>> = SmallMap::new();
     for node in snapshot.nodes.iter().filter(|node| node.is_running()) {
         let is_recent = |at: Duration| at.saturating_add(RECENT) > snapshot.clock.elapsed;
-        for (at, text) in node.warnings.iter().filter(|(at, _)| is_recent(*at)) {
+        for (at, text) in node.warnings.iter().filter(|(at, text)| is_recent(*at) && !is_rid_of_twin(node, *at, text)) {
             warnings.get_or_default(text).push((node, *at));
         }
     }

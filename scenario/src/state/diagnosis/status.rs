@@ -2,8 +2,8 @@
 
 use super::agreement::{names, partitions};
 use super::assessment::Assessment;
+use super::bad_network::compares_machines;
 use super::condition::Condition;
-use super::links::{BadLinks, LinkTrouble};
 use super::{diagnose, missed_expectations};
 use crate::state::model::{Node, NodeState, Problem, ProblemKind, RunFailure, Severity, Snapshot};
 use crate::values::format::{exact, plural};
@@ -67,14 +67,14 @@ impl Topic {
 }
 
 /// Worst first.
-pub(super) fn findings(snapshot: &Snapshot, assessment: &Assessment, links: &BadLinks, problems: &[Problem]) -> Vec<Finding> {
+pub(super) fn findings(snapshot: &Snapshot, assessment: &Assessment, problems: &[Problem]) -> Vec<Finding> {
     let mut findings = Vec::new();
     for (condition, count) in assessment.counts() {
         findings.extend(of_nodes(snapshot, assessment, condition, count));
     }
     findings.extend(of_split(snapshot));
     findings.extend(of_fork(snapshot, problems));
-    findings.extend(of_links(links));
+    findings.extend(of_links(snapshot, assessment));
 
     let missed = missed_expectations(snapshot).count() as u64;
     if missed > 0 {
@@ -125,22 +125,24 @@ fn of_fork(snapshot: &Snapshot, problems: &[Problem]) -> Option<Finding> {
     Some(Finding { topic: Topic::Fork, severity: reported.unwrap_or(Severity::Warning), sentence: text.clone(), brief: text })
 }
 
-fn of_links(links: &BadLinks) -> Option<Finding> {
-    let first = links.iter().next()?;
-    let count = links.iter().count() as u64;
-    let silent = links.iter().filter(|link| matches!(link.trouble, LinkTrouble::Silent(_))).count() as u64;
+fn of_links(snapshot: &Snapshot, assessment: &Assessment) -> Option<Finding> {
+    let count = assessment.links.ends().count() as u64;
+    let networks = &assessment.bad_networks[..];
+    let has_networks = if count == 0 { compares_machines(snapshot) } else { assessment.links.held_for(snapshot).is_none() };
 
-    let sentence = match (count, silent) {
-        (1, 1) => format!("link {} is silent", first.names.join("-")),
-        (1, _) => format!("link {} keeps dropping", first.names.join("-")),
-        (_, 0) => format!("{} links keep dropping", exact(count)),
-        _ if silent == count => format!("{} links are silent", exact(count)),
-        _ => format!("{} links are bad", exact(count)),
+    let sentence = match networks {
+        [only] if has_networks => format!("{} has bad links", snapshot.node_name(only.node)),
+        [_, ..] if has_networks => format!("{} nodes have bad links", networks.len()),
+        _ => assessment.links.summary(snapshot)?,
     };
-    Some(Finding { topic: Topic::Links, severity: Severity::Warning, sentence, brief: plural(count, "bad link", "bad links") })
+    let brief = match count {
+        0 => Condition::BadLinks.counted(networks.len() as u64),
+        _ => plural(count, "bad link", "bad links"),
+    };
+    Some(Finding { topic: Topic::Links, severity: Severity::Warning, sentence, brief })
 }
 
-pub(super) fn of_run(snapshot: &Snapshot, assessment: &Assessment, problems: &[Problem]) -> Status {
+pub(super) fn of_run(snapshot: &Snapshot, assessment: &Assessment) -> Status {
     if let Some(failure) = snapshot.failures.iter().rfind(|failure| is_current(snapshot, failure)) {
         return Status::new(Some(Severity::Critical), shortened(&failure.title));
     }
@@ -155,8 +157,9 @@ pub(super) fn of_run(snapshot: &Snapshot, assessment: &Assessment, problems: &[P
     };
 
     // A status never looks better than the list of problems.
-    let warnings = problems.iter().filter(|problem| problem.severity >= Severity::Warning).count() as u64;
-    if warnings > 0 && status.severity < Some(Severity::Warning) {
+    let problems = assessment.problems();
+    let has_warning = problems.iter().any(|group| group.problem.severity >= Severity::Warning);
+    if has_warning && status.severity < Some(Severity::Warning) {
         status.severity = Some(Severity::Warning);
         status.text = format!("{}, {}", status.text, plural(problems.len() as u64, "problem", "problems"));
     }

@@ -3,15 +3,19 @@
 //! Once a node has caught up with a peer, only verified headers decide that. What peers merely claim, about their height or their clock,
 //! then leads to a notice at most.
 
+use super::absence::is_unreachable;
 use super::condition::own_condition;
 use super::readiness::is_alone;
+use super::symptom::{Headline, Symptom};
 use super::{behind, has_no_peers, in_peers, is_settled, report, report_with_keys, time_since};
 use crate::state::model::{
-    FaultKind, Node, NodeState, Obstacle, Peer, Problem, ProblemKind, RunKind, Severity, Snapshot, Subject, SyncPhase, SyncStatus,
+    FaultKind, Node, NodeState, Obstacle, Peer, ProblemKind, RunKind, Severity, Snapshot, Subject, SyncPhase, SyncStatus,
 };
 use crate::state::topics::sync::is_searching;
 use crate::values::format::{self, exact};
 use std::time::Duration;
+
+const CORRECT_CLOCK: &str = "Correct the clock that is wrong";
 
 impl Node {
     /// The first status that applies.
@@ -95,7 +99,9 @@ pub fn describe_sync(snapshot: &Snapshot, node: &Node) -> String {
         },
         SyncStatus::Paused if node.is_paused => format!("paused{at_block}"),
         SyncStatus::Paused => format!("sync paused at block {height}"),
-        SyncStatus::NotRunning if node.is_silent => format!("no answer for {}", time_since(snapshot, node.state_since)),
+        SyncStatus::NotRunning if node.is_silent && !is_unreachable(snapshot, node) => {
+            format!("no answer for {}", time_since(snapshot, node.state_since))
+        }
         SyncStatus::NotRunning => format!("{}{}", own_condition(snapshot, node).word(), last_at_block(snapshot, node)),
     }
 }
@@ -120,13 +126,13 @@ pub fn explain_obstacle(snapshot: &Snapshot, node: &Node) -> Option<String> {
             }
         }
         Obstacle::Clock { ahead, .. } => {
-            format!("their blocks are {} ahead of its clock. Correct the clock that is wrong", format::duration(ahead))
+            format!("their blocks are {} ahead of its clock. {CORRECT_CLOCK}", format::duration(ahead))
         }
         _ => return None,
     })
 }
 
-pub(super) fn syncing(snapshot: &Snapshot, problems: &mut Vec<Problem>) {
+pub(super) fn syncing(snapshot: &Snapshot, problems: &mut Vec<Symptom>) {
     // `failures` reports the blocks that the peers have dropped.
     for node in snapshot.nodes.iter().filter(|node| node.sync_failure().is_none()) {
         let name = &node.name;
@@ -137,18 +143,25 @@ pub(super) fn syncing(snapshot: &Snapshot, problems: &mut Vec<Problem>) {
         match node.sync_status() {
             SyncStatus::CannotFollow if let Some(explanation) = explain_obstacle(snapshot, node) => {
                 let text = format!("{name} is stuck, and cannot follow its peers: {explanation}");
-                report(problems, ProblemKind::CannotFollow, Severity::Warning, subject, text);
+                let cause = match node.sync.obstacle {
+                    Some(Obstacle::FinalBlock { .. }) => format!("{name}'s peers lack its final block"),
+                    _ => format!("{name}'s clock is behind those of its peers"),
+                };
+                report(problems, ProblemKind::CannotFollow, Severity::Warning, subject, text)
+                    .headline(format!("{cause}, so it's stuck"), &Headline::of_text(&explanation).advice);
             }
             SyncStatus::Paused if !node.is_paused => {
                 let lag = if node.lag > 0 { format!(", {}", behind(node.lag)) } else { String::new() };
                 let text = format!("{name} has its sync paused{lag}: the RPC method sync_resume continues it");
-                report(problems, ProblemKind::SyncPaused, Severity::Warning, subject, text);
+                report(problems, ProblemKind::SyncPaused, Severity::Warning, subject, text)
+                    .headline(format!("{name} has its sync paused{lag}"), "The RPC method sync_resume continues it");
             }
             SyncStatus::Stalled if let Some(since) = node.sync.stalled_since => {
                 let stalled = format!("{name} sync stalled at {} for {}", node.height, time_since(snapshot, since));
                 let what = if node.missing_blocks() > 0 { missing } else { "a branch with more work".to_owned() };
                 let text = format!("{stalled}: {what} missing, nothing arrives{from}");
-                report_with_keys(problems, ProblemKind::SyncStalled, Severity::Warning, subject, text, &in_peers("its peers"));
+                report_with_keys(problems, ProblemKind::SyncStalled, Severity::Warning, subject, text, &in_peers("its peers"))
+                    .headline(format!("nothing arrives{from}, so {name} has stalled at block {}", exact(node.height)), "");
             }
             SyncStatus::Downloading if node.state == NodeState::Syncing => {
                 let speed = match (node.sync.speed().map(format::decimal), node.sync.eta) {
@@ -157,14 +170,16 @@ pub(super) fn syncing(snapshot: &Snapshot, problems: &mut Vec<Problem>) {
                     (None, _) => "speed not known yet".to_owned(),
                 };
                 let text = format!("{name} syncing{from}: {missing} missing, {speed}");
-                report(problems, ProblemKind::Syncing, Severity::Notice, subject, text);
+                // The headers come from that peer, but the blocks may not.
+                report(problems, ProblemKind::Syncing, Severity::Notice, subject, text)
+                    .headline(format!("{name} is syncing: {missing} missing, {speed}"), "");
             }
             _ => {}
         }
     }
 }
 
-pub(super) fn lagging(snapshot: &Snapshot, partitions: &[Vec<&Node>], problems: &mut Vec<Problem>) {
+pub(super) fn lagging(snapshot: &Snapshot, partitions: &[Vec<&Node>], problems: &mut Vec<Symptom>) {
     for node in snapshot.nodes.iter().filter(|node| node.state == NodeState::Lagging && node.adversary.is_none()) {
         let ahead = node.peers.iter().filter(|peer| peer.height > node.height).count();
         let is_cut_off = partitions.len() > 1 && ahead == 0 && !node.peers.is_empty();
@@ -188,12 +203,17 @@ pub(super) fn lagging(snapshot: &Snapshot, partitions: &[Vec<&Node>], problems: 
             _ => format!(" for {}", time_since(snapshot, node.state_since)),
         };
         let text = format!("{} is {}{time}: {cause}", node.name, behind(node.lag));
-        report_with_keys(problems, ProblemKind::Lagging, Severity::Warning, Subject::Node(node.index), text, &keys);
+        let (headline, advice) = match ahead {
+            0 => (format!("no peer of {} has the new blocks", node.name), "It needs another peer"),
+            _ => (format!("new blocks don't reach {}", node.name), ""),
+        };
+        report_with_keys(problems, ProblemKind::Lagging, Severity::Warning, Subject::Node(node.index), text, &keys)
+            .headline(format!("{headline}, so it's {}", behind(node.lag)), advice);
     }
 }
 
 /// Notices about peers that don't keep a node from being in sync.
-pub(super) fn odd_peers(snapshot: &Snapshot, problems: &mut Vec<Problem>) {
+pub(super) fn odd_peers(snapshot: &Snapshot, problems: &mut Vec<Symptom>) {
     for node in snapshot.nodes.iter().filter(|node| node.adversary.is_none()) {
         let status = node.sync_status();
         if matches!(status, SyncStatus::CannotFollow | SyncStatus::Paused) {
@@ -208,28 +228,36 @@ pub(super) fn odd_peers(snapshot: &Snapshot, problems: &mut Vec<Problem>) {
     }
 }
 
-/// Reports the first peer that `describe` has something to say about, and counts the others.
-fn notice(problems: &mut Vec<Problem>, kind: ProblemKind, node: &Node, describe: impl Fn(&Peer) -> Option<String>) {
+/// Reports the first peer that `describe` has a text and a headline for, and counts the others.
+fn notice(problems: &mut Vec<Symptom>, kind: ProblemKind, node: &Node, describe: impl Fn(&Peer) -> Option<(String, Headline)>) {
     let mut described = node.peers.iter().filter_map(|peer| Some((peer, describe(peer)?)));
-    let Some((peer, text)) = described.next() else { return };
+    let Some((peer, (text, headline))) = described.next() else { return };
 
     let text = match described.count() {
         0 => text,
         more => format!("{text} ({} too)", format::plural(more as u64, "other peer", "other peers")),
     };
-    report(problems, kind, Severity::Notice, Subject::Peer { node: node.index, connection: peer.connection }, text);
+    let subject = Subject::Peer { node: node.index, connection: peer.connection };
+    report(problems, kind, Severity::Notice, subject, text).headline = Some(headline);
 }
 
-fn refused_chain(node: &Node, peer: &Peer) -> Option<String> {
-    let cause = match peer.obstacle? {
-        Obstacle::Clock { ahead, .. } => format!("they are {} in the future. Check its clock", format::duration(ahead)),
-        Obstacle::FinalBlock { fork, .. } => format!("they branch off after block {}, below a final block", exact(fork)),
+fn refused_chain(node: &Node, peer: &Peer) -> Option<(String, Headline)> {
+    let refusal = format!("{} refuses the blocks of {}", node.name, peer.name);
+    Some(match peer.obstacle? {
+        Obstacle::Clock { ahead, .. } => {
+            let ahead = format::duration(ahead);
+            let headline = format!("{}'s blocks are {ahead} ahead, so {} refuses them", peer.name, node.name);
+            (format!("{refusal}: they are {ahead} in the future. Check its clock"), Headline::new(headline, CORRECT_CLOCK))
+        }
+        Obstacle::FinalBlock { fork, .. } => {
+            let headline = format!("{}'s chain lacks the final block of {}", peer.name, node.name);
+            (format!("{refusal}: they branch off after block {}, below a final block", exact(fork)), Headline::new(headline, ""))
+        }
         _ => return None,
-    };
-    Some(format!("{} refuses the blocks of {}: {cause}", node.name, peer.name))
+    })
 }
 
-fn other_clock(node: &Node, peer: &Peer) -> Option<String> {
+fn other_clock(node: &Node, peer: &Peer) -> Option<(String, Headline)> {
     // `refused_chain` has more to say about such a peer.
     if peer.obstacle.is_some() {
         return None;
@@ -239,10 +267,8 @@ fn other_clock(node: &Node, peer: &Peer) -> Option<String> {
     let difference = format::duration(Duration::from_secs(offset.unsigned_abs()));
     let (side, slower, faster) =
         if offset > 0 { ("ahead of", &node.name, &peer.name) } else { ("behind", &peer.name, &node.name) };
-    Some(format!(
-        "{} reports a clock {difference} {side} {}'s, so {slower} will refuse new blocks from {faster}",
-        peer.name, node.name
-    ))
+    let cause = format!("{} reports a clock {difference} {side} {}'s", peer.name, node.name);
+    Some((format!("{cause}, so {slower} will refuse new blocks from {faster}"), Headline::new(cause, CORRECT_CLOCK)))
 }
 
 /// Whether a peer has long been ahead by its own account, and the node has no proof that it is right or wrong.
@@ -251,11 +277,13 @@ fn has_unproven_lead(snapshot: &Snapshot, node: &Node, peer: &Peer) -> bool {
     !is_refused && peer.height > node.height && peer.ahead_since.is_some_and(|since| is_settled(snapshot, since))
 }
 
-fn unproven_height(snapshot: &Snapshot, node: &Node, peer: &Peer) -> Option<String> {
+fn unproven_height(snapshot: &Snapshot, node: &Node, peer: &Peer) -> Option<(String, Headline)> {
     if peer.obstacle.is_some() || !has_unproven_lead(snapshot, node, peer) {
         return None;
     }
-    Some(format!("{} reports block {}, but has not shown {} a better chain", peer.name, exact(peer.height), node.name))
+    let claim = format!("{} reports block {}", peer.name, exact(peer.height));
+    let headline = Headline::new(format!("{claim} to {} without proof", node.name), "");
+    Some((format!("{claim}, but has not shown {} a better chain", node.name), headline))
 }
 
 #[cfg(test)]

@@ -1,7 +1,8 @@
 use super::agreement::names;
 use super::*;
 use crate::state::model::{
-    BlockLine, BlockPlace, ChainBlock, Clock, Fork, Link, LinkEnd, Load, Mining, ReputationChange, Stall, Sync, SyncPhase,
+    BlockLine, BlockPlace, ChainBlock, Clock, Fork, Link, LinkEnd, Load, Mining, ReputationChange, RunKind, Stall, Sync,
+    SyncPhase,
 };
 use crate::testing::snapshots;
 use rumormill_node::proto::KindTraffic;

@@ -146,6 +146,19 @@ impl Fold {
         if self.names.set_id(index, id) {
             self.names.name_by_id(index, id);
             self.rename([id]);
+            self.return_shared_id(index, id);
+        }
+    }
+
+    /// A node that ran with a copy of another one's key has got its own, so its former id belongs to the other one again.
+    fn return_shared_id(&mut self, index: u32, new: NodeId) {
+        let Some(former) = self.nodes.get(&index).and_then(|node| node.lifecycle.id()).filter(|former| *former != new) else {
+            return;
+        };
+        let owner = self.nodes.iter().find(|(other, node)| **other != index && node.lifecycle.id() == Some(former));
+        if let Some((&owner, _)) = owner {
+            self.names.set_id(owner, former);
+            self.rename([former]);
         }
     }
 

@@ -1,6 +1,6 @@
 //! A snapshot with the facts that it can't gain.
 
-use super::{Snapshot, SyncDetails};
+use super::{Past, Snapshot, SyncDetails};
 use std::collections::BTreeMap;
 use std::ops::Deref;
 use std::sync::Arc;
@@ -12,6 +12,8 @@ pub struct RunSnapshot {
     pub snapshot: Arc<Snapshot>,
     /// By the index of each running node, in all networks.
     pub sync_details: Arc<BTreeMap<u32, SyncDetails>>,
+    /// One for each network.
+    pub pasts: Arc<[Past]>,
 }
 
 impl Deref for RunSnapshot {
@@ -25,6 +27,6 @@ impl Deref for RunSnapshot {
 /// Without the further facts.
 impl From<Arc<Snapshot>> for RunSnapshot {
     fn from(snapshot: Arc<Snapshot>) -> Self {
-        Self { snapshot, sync_details: Arc::default() }
+        Self { snapshot, sync_details: Arc::default(), pasts: Arc::default() }
     }
 }

@@ -8,9 +8,9 @@ pub use event_fold::EventFold;
 
 use crate::limits::{MAX_PAYMENT, MAX_SAMPLE_PAYMENT};
 use crate::preset::Stage;
-use crate::state::diagnosis::diagnose;
+use crate::state::diagnosis::{History, diagnose};
 use crate::state::fold::{Fold, Novelty};
-use crate::state::model::{Clock, LogLevel, RunKind, RunSnapshot, Snapshot};
+use crate::state::model::{Clock, LogLevel, Past, RunKind, RunSnapshot, Snapshot};
 use crate::state::records::{Incident, Record, RunInfo};
 use crate::state::topics::journal::Journal;
 use crate::state::topics::log::{LogEntry, is_users_payment};
@@ -33,6 +33,8 @@ pub struct RunState {
     pub log_level: LogLevel,
     pub(super) fold: Fold,
     events: RecentEvents,
+    /// Only the snapshots for a dashboard add to it.
+    history: History,
     echoes: Echoes,
     routine: Routine,
     networks: Networks,
@@ -224,7 +226,19 @@ impl RunState {
                 sync_details.insert(node.index, topics.sync.details(node));
             }
         }
-        RunSnapshot { snapshot, sync_details: Arc::new(sync_details) }
+        let pasts = self.pasts(&snapshot, now).into();
+        RunSnapshot { snapshot, sync_details: Arc::new(sync_details), pasts }
+    }
+
+    /// The past of the network that this state has itself.
+    fn past(&mut self, snapshot: &Snapshot, now: Time) -> Past {
+        self.history.observe(snapshot, now);
+        self.events.past(setting(&self.base, &self.fold), snapshot, &self.history)
+    }
+
+    /// The bytes that a node has sent to its peers since it started, as of its last report.
+    pub fn bytes_sent(&self, index: u32) -> u64 {
+        self.fold.nodes.get(&index).map_or(0, |node| node.traffic.bytes_sent())
     }
 }
 

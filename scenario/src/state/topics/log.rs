@@ -18,6 +18,23 @@ pub fn is_users_payment(event: &Event, generated: u64) -> bool {
     matches!(event, Event::Payment { is_kept, is_received, transfer, .. } if *is_kept || *is_received && transfer.amount > generated)
 }
 
+/// Whether a line of the level info is about a block or a payment, or counts them. Histories hold lines as text.
+fn is_routine(target: &str, text: &str) -> bool {
+    match target {
+        "chain" | "pool" | "payments" => true,
+        "mining" => text.starts_with("mined block"),
+        "node" => text.ends_with(" in the mempool"),
+        _ => false,
+    }
+}
+
+impl LogLine {
+    /// Whether it only tells of a block or a payment, as a healthy node does every few seconds.
+    pub fn is_routine(&self) -> bool {
+        self.level == LogLevel::Info && is_routine(&self.target, &self.text)
+    }
+}
+
 #[derive(Serialize, Deserialize)]
 pub(crate) struct LogEntry {
     pub at: RunTime,
@@ -35,18 +52,21 @@ enum Kind {
     Payment,
     Warning,
     Info,
+    /// A block or a payment.
+    Routine,
     Debug,
     /// One of the last lines of a node that has ended.
     Last,
 }
 
 impl Kind {
-    const fn of(entry: &LogEntry) -> Self {
+    fn of(entry: &LogEntry) -> Self {
         match entry.level {
             _ if entry.before_start.is_some() => Self::Last,
             LogLevel::Debug | LogLevel::Trace => Self::Debug,
             _ if entry.is_users_payment => Self::Payment,
             LogLevel::Error | LogLevel::Warn => Self::Warning,
+            LogLevel::Info if is_routine(&entry.target, &entry.text) => Self::Routine,
             LogLevel::Info => Self::Info,
         }
     }
@@ -75,7 +95,7 @@ impl LogBuffer {
     fn push(&mut self, kind: Kind, line: Arc<LogLine>) {
         let limit = match kind {
             Kind::Payment | Kind::Warning => LOG_LINES,
-            Kind::Info => LOG_LINES * self.nodes.clamp(1, LOGGED_NODES),
+            Kind::Info | Kind::Routine => LOG_LINES * self.nodes.clamp(1, LOGGED_NODES),
             Kind::Debug => DEBUG_LOG_LINES,
             Kind::Last => LAST_LINES_OF_ALL,
         };
@@ -93,7 +113,7 @@ impl LogBuffer {
 
     /// Protects the latest lines of a node that has ended from those of the others.
     pub(crate) fn keep_last_lines(&mut self, node: u32) {
-        let kinds = [Kind::Warning, Kind::Info];
+        let kinds = [Kind::Warning, Kind::Info, Kind::Routine];
         let mut numbers = Vec::new();
         for kind in kinds {
             let own = self.lines[kind as usize].iter().filter(|line| line.node == Some(node));
@@ -192,6 +212,7 @@ impl LogBuffer {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::testing::run::Run;
 
     fn add_lines(log: &mut LogBuffer, node: u32, count: usize) {
         for line in 0..count {
@@ -223,6 +244,23 @@ mod tests {
 
         assert_eq!(texts(&log, 1), (1..=LAST_LINES).map(|line| line.to_string()).collect::<Vec<_>>());
         assert_eq!(texts(&log, 0).len(), LOG_LINES);
+    }
+
+    #[test]
+    fn blocks_and_statistics_are_routine_and_push_out_nothing_else() {
+        let mut run = Run::new(2);
+        run.connect(100, 0, 1, 1);
+        run.event(200, 0, Event::MiningChanged { tries_per_second: None });
+        let others = run.snapshot(300).logs.iter().filter(|line| line.level == LogLevel::Info).count();
+
+        for height in 1..=LOG_LINES as u64 + 1 {
+            run.mined(1_000 * height, 1, height, height);
+            let statistics = Event::Statistics { blocks: height, transactions: 0, balance: 0, peers: 1, mempool: 0, unstored: 0 };
+            run.event(1_000 * height, 1, statistics);
+        }
+        let logs = run.snapshot(10_000_000).logs.clone();
+        assert_eq!(logs.iter().filter(|line| line.is_routine()).count(), LOG_LINES);
+        assert_eq!(logs.iter().filter(|line| line.level == LogLevel::Info && !line.is_routine()).count(), others);
     }
 
     #[test]

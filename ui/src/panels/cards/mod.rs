@@ -1,6 +1,5 @@
 //! The newest blocks as cards, from left to right by height, with a row for each branch. The waiting payments are the last card.
 
-mod block_time;
 pub(crate) mod lanes;
 
 use super::chain::heaviest_branch;
@@ -9,10 +8,10 @@ use crate::canvas::line_writer::width;
 use crate::state::RenderContext;
 use crate::style::palette::NODE_COLORS;
 use crate::style::theme::Tint;
-use block_time::block_time;
 use ratatui::layout::Rect;
 use ratatui::style::Style;
 use rumormill_node::small_map::SmallMap;
+use rumormill_scenario::state::diagnosis::block_time;
 use rumormill_scenario::state::model::{BlockPlace, ChainBlock, Node};
 use rumormill_scenario::values::format;
 

@@ -5,7 +5,7 @@
 
 use super::RunState;
 use crate::state::limits::NETWORKS;
-use crate::state::model::{RunKind, Snapshot};
+use crate::state::model::{Past, RunKind, Snapshot};
 use rumormill_node::proto::Time;
 use rumormill_node::small_map::SmallMap;
 use rumormill_node::util::sanitize;
@@ -87,6 +87,15 @@ impl RunState {
             other.base.clone_from(&self.base);
             snapshot.other_networks.push(other.snapshot(now));
         }
+    }
+
+    /// The past of each network in a snapshot of this state.
+    pub(super) fn pasts(&mut self, snapshot: &Snapshot, now: Time) -> Vec<Past> {
+        let mut pasts = vec![self.past(snapshot, now)];
+        for (other, network) in self.networks.others.iter_mut().zip(&snapshot.other_networks) {
+            pasts.push(other.past(network, now));
+        }
+        pasts
     }
 }
 

@@ -164,7 +164,7 @@ fn starts(incidents: &[Incident]) -> impl DoubleEndedIterator<Item = Time> {
     incidents.iter().filter(|incident| incident.what == Happening::Started).map(|incident| incident.at)
 }
 
-const fn ends_run(what: &Happening) -> bool {
+pub(crate) const fn ends_run(what: &Happening) -> bool {
     matches!(what, Happening::Stopped | Happening::Crashed | Happening::Failed { .. } | Happening::Down { .. })
 }
 

@@ -35,6 +35,9 @@ pub(crate) struct Traffic {
     seconds: u32,
     /// Seconds since the last sample of [`Peer::rate_history`] began.
     sampled_seconds: usize,
+    /// Bytes sent on connections that have ended. Only the node's own process asks for it.
+    #[serde(skip)]
+    sent_on_closed: u64,
 }
 
 /// The traffic of one connection.
@@ -70,6 +73,7 @@ impl Traffic {
             Event::Disconnected { connection, traffic, .. } => {
                 if let Some(mut link) = self.links.remove(connection) {
                     link.count(at, traffic, totals);
+                    increase(&mut self.sent_on_closed, link.total.bytes_out);
                 }
             }
             Event::TrafficStats { peers, duplicates, messages, peer_bandwidth, .. } => {
@@ -98,6 +102,11 @@ impl Traffic {
             }
             _ => {}
         }
+    }
+
+    /// Since the node started.
+    pub(crate) fn bytes_sent(&self) -> u64 {
+        self.links.values().map(|link| link.total.bytes_out).fold(self.sent_on_closed, u64::saturating_add)
     }
 
     fn has_recent_reading(&self, now: RunTime) -> bool {

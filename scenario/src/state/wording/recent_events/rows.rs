@@ -5,25 +5,19 @@
 //! 2. **Items that are alike share a row**: those of the same [`Kind`] and count that happened at the same moment.
 
 use super::sentences;
+use crate::state::diagnosis::episodes::Report;
 use crate::state::limits::{RECENT_EVENTS, REPEAT_GAP, RESTART_GAP, SAME_LOSS, SAME_MISBEHAVIOR, SAME_MOMENT};
 use crate::state::model::{EndedBy, RecentEvent, TxId};
-use crate::state::records::{Happening, Incident};
+use crate::state::records::Happening;
 use crate::state::topics::bounded::push_bounded;
-use crate::state::topics::journal::Comeback;
+use crate::state::topics::journal::{Comeback, ends_run};
 use crate::state::wording::Setting;
 use rumormill_node::chain::NodeId;
 use rumormill_node::proto::Time;
 use std::collections::BTreeMap;
+use std::mem::{Discriminant, discriminant};
 use std::sync::Arc;
 use std::time::Duration;
-
-/// An incident of an observed node.
-#[derive(Clone)]
-pub(super) struct Report {
-    pub node: u32,
-    pub incident: Incident,
-    pub comeback: Comeback,
-}
 
 /// What incidents must have in common to be listed as one: all that a sentence about several of them says.
 #[derive(Clone, PartialEq, Eq)]
@@ -31,6 +25,8 @@ pub(super) enum Kind {
     Start,
     Restart,
     NewIdentity,
+    /// A node or a peer has ended in this way, and is back.
+    Outage(Discriminant<Happening>),
     Down,
     Frozen,
     Slept,
@@ -66,6 +62,7 @@ impl Kind {
                 Comeback::After(_) => Self::Restart,
                 Comeback::NewIdentity => Self::NewIdentity,
             },
+            what if is_outage(report) => Self::Outage(discriminant(what)),
             Happening::Down { .. } => Self::Down,
             Happening::Frozen { .. } => Self::Frozen,
             Happening::Slept { .. } => Self::Slept,
@@ -96,6 +93,12 @@ impl Kind {
     }
 }
 
+/// Whether a report of an end also tells of the return.
+fn is_outage(Report { incident, comeback, .. }: &Report) -> bool {
+    let is_end = ends_run(&incident.what) || matches!(incident.what, Happening::Left { .. });
+    is_end && *comeback != Comeback::None
+}
+
 /// Whom an item is about.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Subject {
@@ -124,6 +127,8 @@ pub(super) struct Item {
     pub count: u64,
     pub first: Time,
     pub last: Time,
+    /// The reports that it stands for, if it leads episodes.
+    parts: Vec<Report>,
 }
 
 #[derive(Clone)]
@@ -166,16 +171,29 @@ pub(super) struct Rows {
 }
 
 impl Rows {
+    /// `reports` are given oldest first.
+    pub(super) fn of(setting: Setting<'_>, reports: Vec<Report>) -> Self {
+        let mut rows = Self::default();
+        for report in reports {
+            rows.add(setting, report);
+        }
+        rows
+    }
+
     pub(super) fn add_fault(&mut self, time: Time, text: &str) {
         let kind = Kind::Fault(text.to_owned());
         self.lists[kind.list()].push(Row { kind, began: time, items: BTreeMap::new(), event: None });
     }
 
     pub(super) fn add(&mut self, setting: Setting<'_>, report: Report) {
+        self.add_with_parts(setting, report, Vec::new());
+    }
+
+    pub(super) fn add_with_parts(&mut self, setting: Setting<'_>, report: Report, parts: Vec<Report>) {
         let kind = Kind::of(setting, &report);
         let subject = Subject::of(setting, &report);
         let time = report.incident.at;
-        let item = Item { report, count: 1, first: time, last: time };
+        let item = Item { report, count: 1, first: time, last: time, parts };
 
         let list = &mut self.lists[kind.list()];
         match kind {
@@ -207,6 +225,17 @@ impl Rows {
         }
         events
     }
+
+    /// The same with the parts of each event.
+    pub(super) fn output_with_parts(self, setting: Setting<'_>) -> Vec<(Arc<RecentEvent>, Vec<Report>)> {
+        let mut events = Vec::new();
+        for row in self.lists.into_iter().rev().flat_map(|list| list.0) {
+            if let Some(event) = sentences::event(setting, &row) {
+                events.push((Arc::new(event), row.items.into_values().flat_map(|item| item.parts).collect()));
+            }
+        }
+        events
+    }
 }
 
 #[derive(Clone, Default)]
@@ -218,6 +247,7 @@ impl List {
             && let Some(earlier) = self.take(position, subject)
         {
             item.first = earlier.first;
+            item.parts.extend(earlier.parts);
             item.count = if kind.is_counted() { earlier.count + 1 } else { 1 };
         }
         self.place(kind, subject, item);

@@ -1,8 +1,9 @@
 //! Puts a row into words. The sentences of a single node leave out its name.
 
 use super::links;
-use super::rows::{Item, Kind, Report, Row};
-use crate::state::limits::CLOCK_TOLERANCE;
+use super::rows::{Item, Kind, Row};
+use crate::state::diagnosis::episodes::Report;
+use crate::state::limits::{CLOCK_TOLERANCE, RESTART_GAP};
 use crate::state::model::{RecentEvent, Reorg, Severity};
 use crate::state::records::{Happening, NamedPeer};
 use crate::state::topics::journal::Comeback;
@@ -87,6 +88,7 @@ fn sentence(setting: Setting<'_>, row: &Row, lead: &Item, repeats: Option<&str>)
     let what = &lead.report.incident.what;
 
     let statement = match what {
+        _ if matches!(row.kind, Kind::Outage(_)) => outage(setting, row, lead, &names),
         Happening::Penalized { peer, .. } => format!("{} loses reputation", called(setting, peer)),
         Happening::Banned { peer, .. } => format!("{} was banned{by}", called(setting, peer)),
         Happening::AddressBanned { address, .. } => format!("{address} was banned{by}"),
@@ -106,13 +108,47 @@ fn sentence(setting: Setting<'_>, row: &Row, lead: &Item, repeats: Option<&str>)
     };
 
     // Each fault that kills a node gives another reason.
-    let reason = if row.kind == Kind::Down && repeats.is_some() { None } else { common_reason(row) };
+    let reason = match what {
+        Happening::Down { .. } if repeats.is_some() => None,
+        // The statement says that the peer has restarted.
+        Happening::Left { .. } => None,
+        _ => common_reason(row),
+    };
     Some(match (repeats, reason) {
         (Some(repeats), Some(reason)) => format!("{statement} ({repeats}): {reason}"),
         (Some(repeats), None) => format!("{statement} ({repeats})"),
         (None, Some(reason)) => format!("{statement}: {reason}"),
         (None, None) => statement,
     })
+}
+
+/// `bob restarted, and was back in 2 s`. `nodes` are the names of those that have reported it.
+fn outage(setting: Setting<'_>, row: &Row, lead: &Item, nodes: &[String]) -> String {
+    let mut peers: Vec<String> =
+        row.items.values().filter_map(|item| item.report.incident.what.peer()).map(|peer| called(setting, peer)).collect();
+    peers.sort_unstable();
+    peers.dedup();
+    let names = if peers.is_empty() { nodes } else { &peers };
+
+    let number = if names.len() == 1 { Number::Singular } else { Number::Plural };
+    let end = match lead.report.incident.what {
+        Happening::Stopped | Happening::Left { .. } => None,
+        _ => in_general(&lead.report, number),
+    };
+    let predicate = match (end, lead.report.comeback) {
+        (end, Comeback::After(away)) if names.len() == 1 && lead.count == 1 && away >= RESTART_GAP => {
+            let away = format::duration(away.max(Duration::from_secs(1)));
+            format!("{}, and was back in {away}", end.as_deref().unwrap_or("restarted"))
+        }
+        (Some(end), _) => format!("{end}, and restarted"),
+        (None, _) => "restarted".to_owned(),
+    };
+
+    match (peers.is_empty(), setting.is_single) {
+        (true, true) => predicate,
+        (true, false) => format!("{} {predicate}", enumerate(names, "nodes")),
+        (false, _) => format!("{} {predicate}", enumerate(names, "peers")),
+    }
 }
 
 /// What one node did once.

@@ -1,0 +1,288 @@
+//! One incident is one problem and one event.
+
+use super::{Assessment, Condition, ProblemGroup};
+use crate::state::RunEvent;
+use crate::state::limits::GROUPED_REPORTS;
+use crate::state::model::{Direction, EventGroup, Node, RunKind, RunSnapshot, Severity, Snapshot};
+use crate::testing::run::{Run, block, id};
+use rumormill_node::proto::{BanReason, ConnectionId, DisconnectReason, Event, PeerTraffic};
+use rumormill_node::wire::GoodbyeReason;
+use std::sync::Arc;
+use std::time::Duration;
+
+const NAMES: [&str; 5] = ["ann", "ben", "cyd", "dee", "eve"];
+
+/// The number of the first connection between two nodes.
+fn connection(one: u32, other: u32) -> u64 {
+    u64::from(10 * one.min(other) + one.max(other))
+}
+
+/// Five watched nodes in a mesh, of which only `ben` mines.
+fn mesh() -> Run {
+    let mut run = Run::of_kind(RunKind::Watch, &NAMES, 1_700_000_000);
+    for node in 0..5 {
+        if node == 1 {
+            run.started(0, node, 0);
+        } else {
+            run.started_without_mining(0, node);
+        }
+    }
+    for node in 0..5 {
+        for peer in 0..node {
+            run.connect(100, node, peer, connection(node, peer));
+        }
+    }
+    run
+}
+
+fn look(run: &mut Run, millis: u64) -> RunSnapshot {
+    let now = run.now(millis);
+    run.run_state.run_snapshot(now)
+}
+
+fn events(run: &mut Run, millis: u64) -> Vec<EventGroup> {
+    look(run, millis).pasts[0].events.to_vec()
+}
+
+fn texts(run: &mut Run, millis: u64) -> Vec<String> {
+    events(run, millis).iter().map(|group| group.event.text.clone()).collect()
+}
+
+fn problems(snapshot: &Snapshot) -> Vec<ProblemGroup> {
+    Assessment::new(snapshot).problems().to_vec()
+}
+
+fn headlines(snapshot: &Snapshot) -> Vec<String> {
+    problems(snapshot).into_iter().map(|group| group.headline).collect()
+}
+
+fn see_shutdown(run: &mut Run, millis: u64, node: u32, peer: u32, connection: u64) {
+    let event = Event::Disconnected {
+        connection: ConnectionId(connection),
+        peer: id(peer),
+        address: ([127, 0, 0, 1], 8_080).into(),
+        reason: DisconnectReason::Goodbye(GoodbyeReason::ShuttingDown),
+        query: false,
+        traffic: PeerTraffic::default(),
+    };
+    run.event(millis, node, event);
+}
+
+/// `eve` stops at second 100, and is back after some time.
+fn with_restart(away: u64) -> Run {
+    let mut run = mesh();
+    for peer in 0..4 {
+        see_shutdown(&mut run, 99_990, peer, 4, connection(peer, 4));
+    }
+    run.event(100_000, 4, Event::Stopped);
+    run.started(100_000 + away, 4, 0);
+    for peer in 0..4 {
+        run.connect(100_000 + away + 4_000 * u64::from(peer), 4, peer, 100 + u64::from(peer));
+    }
+    run
+}
+
+#[test]
+fn restart_is_one_event_with_its_links_as_parts() {
+    let events = events(&mut with_restart(2_000), 200_000);
+    assert_eq!(events[0].event.text, "eve restarted, and was back in 2 s");
+    assert_eq!(events[1].event.text, "5 nodes started");
+    assert_eq!(events.len(), 2);
+
+    let parts: Vec<&str> = events[0].parts.iter().rev().map(|part| &*part.text).collect();
+    assert_eq!(parts[..2], ["eve left 4 peers: it shut down", "eve stopped"]);
+    assert_eq!(parts.iter().filter(|part| part.contains("connected")).count(), 4);
+}
+
+#[test]
+fn absence_of_over_a_minute_is_a_stop_and_a_start() {
+    assert_eq!(texts(&mut with_restart(60_000), 200_000)[0], "eve restarted, and was back in 1m 00s");
+    assert_eq!(texts(&mut with_restart(60_001), 200_000)[..2], ["eve started again after 1m 00s", "eve stopped"]);
+}
+
+#[test]
+fn node_tells_the_restart_of_a_peer_but_does_not_hide_a_newcomer() {
+    let mut run = Run::of_kind(RunKind::Node, &["ann"], 1_700_000_000);
+    run.started(0, 0, 0);
+    run.connect_end(100, 0, id(1), 1, Direction::Inbound);
+    see_shutdown(&mut run, 10_000, 0, 1, 1);
+    run.connect_end(13_000, 0, id(1), 2, Direction::Inbound);
+    assert_eq!(texts(&mut run, 14_000), [":8001 restarted, and was back in 3 s", ":8001 joined", "started"]);
+}
+
+#[test]
+fn experiment_keeps_the_count_of_more_reports_than_it_groups() {
+    let mut run = Run::new(2);
+    let rounds = GROUPED_REPORTS as u64;
+    for round in 0..rounds {
+        run.connect_end(round * 100, 0, id(7), round, Direction::Inbound);
+        run.disconnect(round * 100 + 50, 0, 7, round);
+    }
+    let latest = texts(&mut run, rounds * 100).remove(0);
+    assert!(latest.contains(&format!("disconnected {rounds} times")), "{latest}");
+}
+
+/// `dee` and `eve` ban the other three at second 100.
+fn with_split() -> Run {
+    let mut run = mesh();
+    for node in 3..5 {
+        for peer in 0..3 {
+            let time = Duration::from_secs(600);
+            run.event(100_000, node, Event::Banned { peer: id(peer), reason: BanReason::UserRequest, time });
+            run.disconnect(100_001, node, peer, connection(node, peer));
+            run.disconnect(100_002, peer, node, connection(node, peer));
+        }
+    }
+    run
+}
+
+#[test]
+fn split_is_one_problem_and_one_event_once_it_has_lasted() {
+    let mut run = with_split();
+    let snapshot = look(&mut run, 101_000);
+    assert_eq!(headlines(&snapshot), ["bans split the network: 3 nodes are banned by dee, eve"]);
+    assert_eq!(problems(&snapshot)[0].parts, snapshot.problems);
+
+    assert!(texts(&mut run, 102_999)[0].contains(" was banned by "));
+    assert_eq!(texts(&mut run, 103_000), ["the network split: 3 nodes were banned by dee, eve", "5 nodes started"]);
+}
+
+#[test]
+fn end_of_a_split_tells_the_reorgs_that_follow() {
+    let mut run = with_split();
+    for millis in [101_000, 104_000] {
+        look(&mut run, millis);
+    }
+    run.event(280_000, 4, Event::Unbanned { peer: id(0) });
+    run.connect(280_000, 4, 0, 100);
+    look(&mut run, 280_000);
+    let incident = crate::state::Incident { at: run.now(281_000), what: crate::state::Happening::Reorg { depth: 36 } };
+    run.run_state.fold.add_to_journal(4, incident);
+
+    let texts = texts(&mut run, 282_000);
+    assert_eq!(texts[0], "the split ended after 3m 00s, and eve dropped 36 blocks");
+    assert_eq!(texts.len(), 3);
+}
+
+/// Each end of `eve`'s links to some peers gets ten pongs, of which the first are late by some time.
+fn with_late_pongs(peers: u32, late: usize, delay: Duration) -> Run {
+    let mut run = mesh();
+    for peer in 0..peers {
+        for pong in 0..10 {
+            let time = Duration::from_millis(1) + if pong < late { delay } else { Duration::ZERO };
+            run.event(10_000, peer, Event::RoundTrip { connection: ConnectionId(connection(peer, 4)), time });
+        }
+    }
+    run
+}
+
+#[test]
+fn late_pongs_on_most_links_of_a_node_blame_its_machine() {
+    let late = Duration::from_millis(150);
+    let found = |peers, pongs, delay| headlines(&look(&mut with_late_pongs(peers, pongs, delay), 11_000));
+
+    assert_eq!(found(4, 2, late), ["all of eve's links are slow or lost, and nobody else's"]);
+    assert_eq!(found(3, 2, late), ["3 of eve's 4 links are slow or lost, and nobody else's"]);
+    assert_eq!(found(2, 2, late), [""; 0]);
+    assert_eq!(found(4, 1, late), [""; 0]);
+    assert_eq!(found(4, 2, late - Duration::from_micros(1)), [""; 0]);
+}
+
+#[test]
+fn strip_shows_what_only_the_watcher_has_seen() {
+    let mut run = with_late_pongs(4, 2, Duration::from_secs(1));
+    let first = look(&mut run, 11_000);
+    assert_eq!(Assessment::new(&first).status().text, "eve has bad links");
+
+    let later = look(&mut run, 15_000);
+    let troubles = &later.pasts[0].records[&4].troubles;
+    assert_eq!(troubles.len(), 1);
+    assert_eq!(troubles[0].until - troubles[0].from, Duration::from_secs(4));
+    assert_eq!(later.pasts[0].records[&0].troubles, []);
+    assert_eq!(later.pasts[0].events[0].event.text, "eve has bad links");
+}
+
+fn condition(run: &mut Run, millis: u64, node: usize) -> Condition {
+    let snapshot = look(run, millis);
+    Assessment::new(&snapshot).condition(&snapshot.nodes[node])
+}
+
+#[test]
+fn node_is_unreachable_while_its_peers_keep_their_connections() {
+    let mut run = mesh();
+    run.apply(10_000, RunEvent::Down { node: 1, reason: "connection refused".to_owned() });
+    assert_eq!(condition(&mut run, 11_999, 1), Condition::Down);
+    assert_eq!(condition(&mut run, 12_000, 1), Condition::Unreachable);
+
+    let snapshot = look(&mut run, 12_000);
+    assert_eq!(headlines(&snapshot), ["ben is unreachable from here, but its peers reach it"]);
+    assert_eq!(snapshot.pasts[0].events[0].event.text, "ben stopped answering");
+    assert_eq!(snapshot.pasts[0].records[&1].troubles[0].severity, Severity::Warning);
+}
+
+#[test]
+fn nodes_that_are_lost_for_one_reason_are_one_problem() {
+    let mut run = mesh();
+    for node in 2..5 {
+        run.apply(10_000, RunEvent::Silent { node, reason: "no route to host".to_owned() });
+    }
+    assert_eq!(headlines(&look(&mut run, 11_000)), ["3 nodes don't answer from here: cyd, dee, eve"]);
+}
+
+#[test]
+fn death_of_the_only_miner_is_one_problem() {
+    let mut run = mesh();
+    run.apply(10_000, RunEvent::Down { node: 1, reason: "its process has ended".to_owned() });
+    for peer in [0, 2, 3, 4] {
+        run.disconnect(10_000, peer, 1, connection(peer, 1));
+    }
+
+    for (millis, parts) in [(11_000, 0), (60_000, 2)] {
+        let snapshot = look(&mut run, millis);
+        assert_eq!(headlines(&snapshot), ["ben, the only miner, is down, so the chain has halted"]);
+        assert_eq!(problems(&snapshot)[0].parts.len(), parts);
+    }
+}
+
+#[test]
+fn watcher_names_both_nodes_with_one_key() {
+    let mut run = Run::of_kind(RunKind::Watch, &NAMES[..2], 1_700_000_000);
+    for node in 0..2 {
+        run.event(0, node, Event::Started { id: id(0), height: 0, tip: block(0), balance: 0, max_peers: 8, mining: Some(9) });
+    }
+    assert_eq!(headlines(&look(&mut run, 10_000)), ["two nodes have the same key: ann and ben"]);
+
+    run.started(11_000, 1, 0);
+    run.connect(12_000, 1, 0, 1);
+    let snapshot = look(&mut run, 13_000);
+    assert_eq!(headlines(&snapshot), [""; 0]);
+    assert_eq!(snapshot.nodes[1].peers[0].node, Some(0));
+}
+
+#[test]
+fn duplicate_key_explains_a_node_for_as_long_as_it_is_alone() {
+    let mut run = Run::of_kind(RunKind::Node, &["ann"], 1_700_000_000);
+    run.started(0, 0, 0);
+    run.event(1_000, 0, Event::Warning { text: "duplicate node key: another node with this node's key runs at ::1".to_owned() });
+    assert_eq!(headlines(&look(&mut run, 3_600_000)), ["another node has ann's key, so it has no peers"]);
+
+    let mut run = Run::of_kind(RunKind::Node, &["ann"], 1_700_000_000);
+    run.started(0, 0, 0);
+    run.event(1_000, 0, Event::Warning { text: "duplicate node key: another node with this node's key runs at ::1".to_owned() });
+    run.connect_end(20_000, 0, id(1), 1, Direction::Outbound);
+    assert_eq!(headlines(&look(&mut run, 21_000)), [""; 0]);
+}
+
+#[test]
+fn peer_that_takes_most_of_the_bandwidth_is_named() {
+    let with_rates = |heavy, other| {
+        let mut snapshot = Arc::unwrap_or_clone(mesh().snapshot(10_000));
+        let Node { peers, .. } = &mut snapshot.nodes[1];
+        peers[0].rate.1 = heavy;
+        peers[1].rate.1 = other;
+        headlines(&snapshot)
+    };
+    assert_eq!(with_rates(500_000, 125_000), ["ann takes 500 kB/s from ben"]);
+    assert_eq!(with_rates(499_999, 0), [""; 0]);
+    assert_eq!(with_rates(500_000, 125_001), [""; 0]);
+}
