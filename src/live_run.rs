@@ -8,6 +8,7 @@ use rumormill_scenario::state::{EventFold, EventQueue, Incident, Record, RunEven
 use rumormill_scenario::{clock_lead, system_time};
 use serde_json::value::RawValue;
 use std::collections::BTreeSet;
+use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock};
 use std::thread::{self, JoinHandle};
@@ -106,6 +107,8 @@ pub struct LiveRun {
     drawn_elsewhere: OnceLock<SnapshotSlot>,
     /// The nodes that a cluster doesn't start with. Events can't tell them from those that it is about to start.
     late_nodes: OnceLock<BTreeSet<u32>>,
+    /// Where the node or the cluster keeps its data, if it does.
+    directory: OnceLock<PathBuf>,
     thread: Mutex<Option<JoinHandle<()>>>,
 }
 
@@ -124,6 +127,7 @@ impl LiveRun {
             drawn: OnceLock::new(),
             drawn_elsewhere: OnceLock::new(),
             late_nodes: OnceLock::new(),
+            directory: OnceLock::new(),
             thread: Mutex::default(),
         });
         let follower = Arc::clone(&live);
@@ -140,6 +144,21 @@ impl LiveRun {
     #[cfg(feature = "rpc")]
     pub(crate) fn is_late(&self, node: u32) -> bool {
         self.late_nodes.get().is_some_and(|nodes| nodes.contains(&node))
+    }
+
+    pub(crate) fn set_directory(&self, directory: &Path) {
+        self.directory.get_or_init(|| directory.to_owned());
+    }
+
+    #[cfg(feature = "rpc")]
+    pub(crate) fn directory(&self) -> Option<PathBuf> {
+        self.directory.get().cloned()
+    }
+
+    /// See [`RunState::bytes_sent`](rumormill_scenario::state::RunState::bytes_sent).
+    #[cfg(feature = "rpc")]
+    pub(crate) fn bytes_sent(&self, node: u32) -> u64 {
+        self.process().fold.state.bytes_sent(node)
     }
 
     /// A sink for the nodes' events.

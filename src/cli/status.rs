@@ -114,11 +114,15 @@ pub(super) fn run(arguments: &StatusArguments) -> Result<ExitCode, CliError> {
     })
 }
 
-/// The result of `node_status`, followed by that of `net_peers` and the user's nodes that are down.
+/// The result of `node_status`, followed by that of `net_peers`, the user's nodes that are down, and the node's use of resources.
 async fn json_report(mut status: Value, client: &Client, crashed: &[Stopped]) -> String {
     if let Some(fields) = status.as_object_mut() {
         fields.insert("connections".to_owned(), client.net_peers_json().await.unwrap_or_default());
         fields.insert("down_nodes".to_owned(), crashed.iter().map(stopped::to_json).collect());
+
+        let overview = client.node_overview().await.ok();
+        fields.insert("bytes_sent".to_owned(), overview.as_ref().and_then(|overview| overview.bytes_sent).into());
+        fields.insert("disk_bytes".to_owned(), overview.and_then(|overview| overview.disk_bytes).into());
     }
     format!("{status:#}\n")
 }
@@ -253,5 +257,11 @@ fn describe(status: &NodeStatus, overview: Option<&Overview>, rpc: &str) -> Stri
     line("mempool", format::plural(status.mempool, "transaction", "transactions"));
     line("mining", status.mining.map_or_else(|| "no".to_owned(), |tries| format!("{tries} hashes per second")));
     line("balance", format!("{} coins", format::coins(status.balance)));
+    if let Some(bytes) = overview.and_then(|overview| overview.bytes_sent) {
+        line("sent", format!("{} since the start", format::bytes(bytes)));
+    }
+    if let Some(bytes) = overview.and_then(|overview| overview.disk_bytes) {
+        line("disk", format::bytes(bytes));
+    }
     text
 }

@@ -8,6 +8,8 @@
 #[cfg(feature = "rpc")]
 pub mod client;
 #[cfg(feature = "rpc")]
+mod disk_use;
+#[cfg(feature = "rpc")]
 mod examples;
 #[cfg_attr(not(feature = "rpc"), allow(dead_code, reason = "for the server"))]
 mod files;

@@ -25,7 +25,7 @@ pub(crate) fn start_for_node(
 ) -> Result<Option<RpcServer>, CliError> {
     let failed = |error| CliError::Runtime(format!("--rpc-port: cannot listen on {}: {error}", listen.address));
     let identity = NodeIdentity { name, id: node.id().to_string() };
-    let directory = data_directory.map_or_else(RpcDirectory::temporary, RpcDirectory::of_node).identified_as(identity);
+    let directory = directory_for(&context, data_directory).identified_as(identity);
     let chosen = public_address(wanted, node);
     let listener = listen.bind_for(wanted.port()).map_err(failed)?;
     match RpcServer::start(listener, chosen, directory, context) {
@@ -79,7 +79,7 @@ pub(crate) fn start_for_cluster(
 ) -> Result<Option<RpcServer>, CliError> {
     let run = context.run.clone();
     let log = |level, text| run.control(start, RunEvent::Log { level, node: None, target: "rpc".to_owned(), text });
-    let directory = data_directory.map_or_else(RpcDirectory::temporary, RpcDirectory::of_node);
+    let directory = directory_for(&context, data_directory);
     let on_loopback = |port, any_port| ListenAddress { address: SocketAddr::from((Ipv4Addr::LOCALHOST, port)), any_port };
 
     let started = match server {
@@ -130,4 +130,11 @@ pub(crate) async fn claim_peer_port(wanted: SocketAddr) -> (SocketAddr, Option<S
          node with another --rpc-port, or this one with another PORT"
     );
     (SocketAddr::new(wanted.ip(), 0), Some(error))
+}
+
+/// Also tells the run about its data directory, whose size the server reports.
+fn directory_for(context: &rpc::Context, data_directory: Option<&Path>) -> RpcDirectory {
+    let Some(path) = data_directory else { return RpcDirectory::temporary() };
+    context.run.set_directory(path);
+    RpcDirectory::of_node(path)
 }

@@ -2,6 +2,7 @@
 
 use super::Access::Read;
 use super::{Call, NoParameters, Registry, RpcError};
+use crate::rpc::disk_use;
 use rumormill_node::proto::Time;
 use rumormill_scenario::state::model::{Absence, AbsentPeer, EndedBy, Node, RecentEvent, Severity};
 use schemars::JsonSchema;
@@ -31,6 +32,10 @@ pub(crate) struct Overview {
     pub answered_addresses: Option<u32>,
     /// What peer discovery has done since the node started.
     pub discovery: Option<Vec<Counter>>,
+    /// The bytes that it has sent to its peers since it started.
+    pub bytes_sent: Option<u64>,
+    /// The bytes that its data directory takes on the disk, or `null` if it has none. In a cluster, it's the directory of all nodes.
+    pub disk_bytes: Option<u64>,
 }
 
 /// How often something happened.
@@ -79,6 +84,7 @@ pub(crate) struct PastEvent {
 }
 
 async fn overview(call: Call<NoParameters>) -> Result<Overview, RpcError> {
+    let disk_bytes = disk_use::measure(call.server.run.directory()).await;
     let (snapshot, run) = (call.server.run.snapshot(), call.server.run.info());
     let (node, now) = (call.find_node(&snapshot)?, snapshot.clock.elapsed);
     let missing = |peer: &AbsentPeer| {
@@ -120,6 +126,8 @@ async fn overview(call: Call<NoParameters>) -> Result<Overview, RpcError> {
         events: events.map(|event| past(event)).collect(),
         answered_addresses: node.is_running().then_some(node.tried_addresses),
         discovery: node.is_running().then(|| node.connectivity.iter().map(Counter::from).collect()),
+        bytes_sent: node.is_running().then(|| call.server.run.bytes_sent(node.index)),
+        disk_bytes,
     })
 }
 

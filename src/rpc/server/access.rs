@@ -101,7 +101,7 @@ impl Rules {
 
     pub(crate) async fn monitoring(&self, path: &str) -> Response {
         if path == "/metrics" {
-            let mut metrics = response(StatusCode::OK, metrics::text(&self.context.run.snapshot()));
+            let mut metrics = response(StatusCode::OK, metrics::of_run(&self.context.run).await);
             metrics.headers_mut().insert(CONTENT_TYPE, HeaderValue::from_static("text/plain; version=0.0.4; charset=utf-8"));
             return metrics;
         }

@@ -3,6 +3,8 @@
 //! Labels have a limited number of values: the nodes, the protocol's own kinds of messages, and reasons. Names that peers choose
 //! are counted together.
 
+use crate::live_run::LiveRun;
+use crate::rpc::disk_use;
 use rumormill_node::small_map::SmallMap;
 use rumormill_node::wire::MessageKind;
 use rumormill_scenario::measure::resident_memory;
@@ -43,7 +45,20 @@ fn escape(value: &str) -> String {
     value.replace('\\', "\\\\").replace('"', "\\\"").replace('\n', "\\n")
 }
 
-pub(crate) fn text(snapshot: &Snapshot) -> String {
+pub(crate) async fn of_run(run: &LiveRun) -> String {
+    let disk_bytes = disk_use::measure(run.directory()).await;
+    let snapshot = run.snapshot();
+
+    let mut text = Text(text(&snapshot));
+    text.add_nodes(&snapshot, "rumormill_sent_bytes_total", "Bytes sent to peers.", |node| run.bytes_sent(node.index) as f64);
+    if let Some(bytes) = disk_bytes {
+        text.add("rumormill_disk_bytes", "Disk space that the data directory takes.", [(Vec::new(), bytes as f64)]);
+    }
+    text.0
+}
+
+/// The metrics that a snapshot has.
+fn text(snapshot: &Snapshot) -> String {
     let mut text = Text::default();
     let version = env!("CARGO_PKG_VERSION");
     text.add("rumormill_build_info", "The version of the program.", [(vec![("version", version)], 1.0)]);
@@ -133,7 +148,7 @@ pub(crate) fn text(snapshot: &Snapshot) -> String {
         let count = snapshot.problems.iter().filter(|problem| problem.severity == severity).count();
         (vec![("severity", label)], count as f64)
     });
-    text.add("rumormill_problems", "Problems that the dashboard shows.", problems);
+    text.add("rumormill_problems", "Problems, of which the dashboard shows those with one cause as one.", problems);
     text.0
 }
 
