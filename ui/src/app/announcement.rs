@@ -55,7 +55,9 @@ impl App {
             }
             last.is_asking = self.popup.is_some();
         }
-        let (status, problem) = (self.ui.summary.assessment.status(), self.ui.snapshot.problems.first());
+        let assessment = &self.ui.summary.assessment;
+        let status = assessment.status();
+        let problem = assessment.problems().first().map(|group| &group.problem);
         let problem = problem.filter(|problem| problem.severity > Severity::Notice);
         // Its numbers change with each block.
         let words = status.text.replace(|character: char| character.is_ascii_digit() || character == ',', "");

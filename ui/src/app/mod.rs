@@ -103,7 +103,8 @@ impl App {
         true
     }
 
-    fn show(&mut self, RunSnapshot { snapshot, sync_details, .. }: RunSnapshot) {
+    fn show(&mut self, RunSnapshot { snapshot, sync_details, pasts, .. }: RunSnapshot) {
+        self.ui.pasts = pasts;
         self.ui.sync_details = sync_details;
         let is_first = self.ui.snapshot.nodes.is_empty();
         self.notices.age(&self.ui, &snapshot);

@@ -211,6 +211,7 @@ impl App {
             }
             Purpose::List => problems::perform(action, &mut self.pages.problems, self.pages.rows, &self.ui),
             Purpose::Elsewhere => self.route(action),
+            Purpose::Subject if action == Action::Enter && self.pages.problems.toggle_parts(&self.ui) => Outcome::Nothing,
             Purpose::Subject => {
                 let selected = self.pages.problems.selected(&self.ui).cloned();
                 self.ui.location.pop();

@@ -31,7 +31,7 @@ pub(super) fn draw_advice(ctx: &mut RenderContext<'_>, area: Rect, node: &Node, 
 
 /// Ways to get a peer, each with what the user has to type.
 fn advice(ctx: &RenderContext<'_>, node: &Node) -> Vec<(&'static str, String)> {
-    if matches!(ctx.condition(node), Condition::Connecting | Condition::NoAnswer) {
+    if matches!(ctx.condition(node), Condition::Connecting | Condition::NoAnswer | Condition::Unreachable) {
         return vec![("The node hasn't answered.", String::new())];
     }
     if !node.is_running() {

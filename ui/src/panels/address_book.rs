@@ -93,7 +93,7 @@ impl Columns {
             self.address.cell(entry.address.clone(), theme.text),
             self.name.cell(name.clone(), ctx.name_style(&name)),
             self.source.cell(entry.learned_from().to_owned(), theme.label),
-            Column::text(1, "last connected", 15).cell(success, theme.text),
+            Column::text(1, "last answered", 15).cell(success, theme.text),
             Column::number(0, "failures", 9).cell(entry.failures.to_string(), failures),
             Column::text(0, "  next attempt", 15).cell(format!("  {next}"), theme.text),
         ]

@@ -3,30 +3,70 @@
 use crate::canvas::layout::{self, Size};
 use crate::canvas::line_writer::wrap;
 use crate::input::outcome::Outcome;
+use crate::keys::Action;
 use crate::state::location::Screen;
 use crate::state::{Hit, RenderContext, UiState};
 use crate::widgets::list::Cursor;
 use ratatui::layout::Rect;
-use rumormill_scenario::state::model::{RecentEvent, Time};
+use rumormill_scenario::state::model::{EventGroup, RecentEvent, Time};
+use std::sync::Arc;
 use std::time::Duration;
 
 /// A crash has the time of the node's last sign of life, which can be this much older than its last lines.
 const LAST_SIGN_OF_LIFE: Duration = Duration::from_secs(2);
+/// Columns by which a part is indented.
+const INDENT: usize = 2;
 
-/// The text and the time of an event change when it is repeated.
-fn key(event: &&RecentEvent) -> Time {
-    event.since
+/// A row of the list.
+#[derive(Clone, Copy)]
+struct Row<'a> {
+    event: &'a RecentEvent,
+    /// Empty for a part.
+    parts: &'a [Arc<RecentEvent>],
+    is_part: bool,
 }
 
-/// The events of the run, or those that the shown node takes part in.
-fn matching(ui: &UiState) -> Vec<&RecentEvent> {
-    if let Some(own) = ui.shown_node().and_then(|node| ui.snapshot.node(node)?.events.as_ref()) {
-        return own.iter().map(|event| &**event).collect();
+impl<'a> Row<'a> {
+    fn of_group(group: &'a EventGroup) -> Self {
+        Self { event: &group.event, parts: &group.parts, is_part: false }
     }
 
-    let is_shown =
-        |event: &&RecentEvent| event.nodes.is_empty() || ui.shown_node().is_none_or(|node| event.nodes.contains(&node));
-    ui.snapshot.events.iter().map(|event| &**event).filter(is_shown).collect()
+    fn without_parts(event: &'a Arc<RecentEvent>) -> Self {
+        Self { event, parts: &[], is_part: false }
+    }
+}
+
+/// The text and the time of an event change when it is repeated.
+#[derive(Clone, Copy, Debug, Default, PartialEq)]
+struct Key {
+    since: Time,
+    first_node: Option<u32>,
+    is_part: bool,
+}
+
+fn key(row: &Row<'_>) -> Key {
+    Key { since: row.event.since, first_node: row.event.nodes.first().copied(), is_part: row.is_part }
+}
+
+/// The events of the run, or those that the shown node takes part in. A program that gives only snapshots has them ungrouped.
+fn matching(ui: &UiState) -> Vec<Row<'_>> {
+    let node = ui.shown_node();
+    let mut rows: Vec<Row<'_>> = match ui.past() {
+        Some(past) => match node.and_then(|node| past.events_of_nodes.get(&node)) {
+            Some(own) => return own.iter().map(Row::of_group).collect(),
+            None => past.events.iter().map(Row::of_group).collect(),
+        },
+        None => match node.and_then(|node| ui.snapshot.node(node)?.events.as_ref()) {
+            Some(own) => return own.iter().map(Row::without_parts).collect(),
+            None => ui.snapshot.events.iter().map(Row::without_parts).collect(),
+        },
+    };
+
+    if let Some(node) = node {
+        let takes_part = |event: &RecentEvent| event.nodes.is_empty() || event.nodes.contains(&node);
+        rows.retain(|row| takes_part(row.event) || row.parts.iter().any(|part| takes_part(part)));
+    }
+    rows
 }
 
 /// Whether the log reaches back to an event. Of earlier runs, it has only the last lines before a crash.
@@ -37,25 +77,53 @@ fn is_logged(ui: &UiState, event: &RecentEvent) -> bool {
 }
 
 #[derive(Clone, Default)]
-pub(crate) struct Events(Cursor<Time>);
+pub(crate) struct Events {
+    cursor: Cursor<Key>,
+    /// The event whose parts are listed below it.
+    opened: Option<Key>,
+}
 
 impl Events {
+    fn rows<'a>(&self, ui: &'a UiState) -> Vec<Row<'a>> {
+        let mut rows = Vec::new();
+        for row in matching(ui) {
+            rows.push(row);
+            if self.opened == Some(key(&row)) {
+                rows.extend(row.parts.iter().map(|part| Row { is_part: true, ..Row::without_parts(part) }));
+            }
+        }
+        rows
+    }
+
+    fn selected_row<'a>(&self, ui: &'a UiState) -> Option<Row<'a>> {
+        let rows = self.rows(ui);
+        rows.get(self.cursor.position(&rows, key)).copied()
+    }
+
     pub(crate) fn selected<'a>(&self, ui: &'a UiState) -> Option<&'a RecentEvent> {
-        let events = matching(ui);
-        events.get(self.0.position(&events, key)).copied()
+        self.selected_row(ui).map(|row| row.event)
     }
 
     pub(crate) fn select(&mut self, position: usize, ui: &UiState) {
-        self.0.select(position, &matching(ui), key);
+        self.cursor.select(position, &self.rows(ui), key);
     }
 
     pub(crate) fn step(&mut self, by: isize, ui: &UiState) {
-        self.0.step(by, &matching(ui), key);
+        self.cursor.step(by, &self.rows(ui), key);
     }
 
-    /// Opens the selected reorg, or else the log of the node that has reported the event, at its time.
-    pub(crate) fn open(&self, ui: &UiState) -> Outcome {
-        let Some(event) = self.selected(ui).cloned() else { return Outcome::Nothing };
+    /// Shows or hides the parts of the selected event. Without any, opens its reorg, or else the log of the node that has reported
+    /// it, at its time.
+    pub(crate) fn open(&mut self, ui: &UiState) -> Outcome {
+        let Some(row) = self.selected_row(ui) else { return Outcome::Nothing };
+        if !row.parts.is_empty() {
+            let selected = Some(key(&row));
+            self.opened = if self.opened == selected { None } else { selected };
+            self.cursor.selected = selected;
+            return Outcome::Nothing;
+        }
+
+        let event = row.event.clone();
         if let Some(reorg) = event.reorg {
             return Outcome::Open(Screen::Reorg(reorg));
         }
@@ -68,17 +136,22 @@ impl Events {
     /// The newest events get a second row if they need it, as long as three events remain visible.
     pub(crate) fn draw(&mut self, ctx: &mut RenderContext<'_>, area: Rect) {
         let theme = ctx.theme;
-        let events = matching(ctx.ui);
+        let events = self.rows(ctx.ui);
         let size = Size::of(ctx.buf.area);
         let rows = usize::from(area.height.saturating_sub(size.border_rows()));
-        let (selected, visible) = self.0.visible(rows, &events, key);
-        let time = events[visible.clone()].last().map_or(0, |oldest| ctx.ui.event_time(oldest).len()).max(ctx.time_columns());
+        let (selected, visible) = self.cursor.visible(rows, &events, key);
+        let time =
+            events[visible.clone()].last().map_or(0, |oldest| ctx.ui.event_time(oldest.event).len()).max(ctx.time_columns());
         let columns = usize::from(area.width).saturating_sub(time + if size == Size::Full { 6 } else { 4 });
         let needed = (selected + 1).saturating_sub(visible.start).max(events.len().min(3));
         let mut spare_rows = rows.saturating_sub(needed);
 
         let is_incomplete = ctx.snapshot.nodes.iter().any(|node| node.lacks_history);
-        let mut rest = ctx.frame(area, "Events", if is_incomplete { "earlier ones unknown" } else { "" });
+        let has_parts =
+            ctx.active && events.get(selected).is_some_and(|row| !row.parts.is_empty() && self.opened != Some(key(row)));
+        let parts = ctx.key_label(Action::Enter).filter(|_| has_parts).map(|key| format!("{key} shows its parts"));
+        let note = ctx.join([is_incomplete.then(|| "earlier ones unknown".to_owned()), parts]);
+        let mut rest = ctx.frame(area, "Events", &note);
         if events.is_empty() {
             return ctx.placeholder(rest, "none yet");
         }
@@ -90,18 +163,20 @@ impl Events {
                 break;
             }
             end = position + 1;
-            let event = events[position];
-            let first = wrap(&event.text, columns)[0];
-            let second = event.text.trim()[first.len()..].trim_start();
+            let Row { event, parts, is_part } = events[position];
+            let indent = if is_part { INDENT } else { 0 };
+            let whole = if parts.is_empty() { event.text.clone() } else { format!("{} (+{})", event.text, parts.len()) };
+            let first = wrap(&whole, columns.saturating_sub(indent))[0];
+            let second = whole.trim()[first.len()..].trim_start();
             let is_wrapped = !second.is_empty() && spare_rows > 0 && rest.height > 1;
             spare_rows -= usize::from(is_wrapped);
             let (at, below) = layout::top(rest, 1 + u16::from(is_wrapped));
             rest = below;
             let when = ctx.ui.event_time(event);
             ctx.line(at).skip(1).right(time, &when, theme.label);
-            let lines = if is_wrapped { [first, second] } else { [event.text.as_str(), ""] };
+            let lines = if is_wrapped { [first, second] } else { [whole.as_str(), ""] };
             for (row, line) in lines.into_iter().enumerate() {
-                let text = layout::left(layout::inset(layout::row(at, row)), time as u16 + 2).1;
+                let text = layout::left(layout::inset(layout::row(at, row)), (time + 2 + indent) as u16).1;
                 match event.severity {
                     Some(severity) => {
                         let style = ctx.severity(severity).1;

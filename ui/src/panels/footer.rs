@@ -10,7 +10,8 @@ use crate::state::location::Overlay;
 use crate::state::{Hit, RenderContext, UiState};
 use crate::view_id::ViewId;
 use ratatui::layout::Rect;
-use rumormill_scenario::state::model::{ClockMode, NodeState, Problem, ProblemKind, RunKind, Severity};
+use rumormill_scenario::state::diagnosis::ProblemGroup;
+use rumormill_scenario::state::model::{ClockMode, NodeState, ProblemKind, RunKind, Severity};
 
 /// The keys that a screen puts into the footer.
 #[derive(Clone, Copy)]
@@ -27,6 +28,15 @@ const CONVERSATION: Offer = {
     Offer {
         actions: Some(&[Up, Down, Enter, First, Last, Back, NextKind, Filter, Pause, Freeze, Help, Quit]),
         names: &[(First, "handshake"), (Last, "follow")],
+    }
+};
+
+/// Beside the matrix of the links between watched nodes.
+const LINKS: Offer = {
+    use Action::*;
+    Offer {
+        actions: None,
+        names: &[(Up, "row"), (Down, "row"), (PreviousPanel, "column"), (NextPanel, "column"), (Enter, "its messages")],
     }
 };
 
@@ -66,6 +76,7 @@ pub(crate) fn keys(ctx: &mut RenderContext<'_>, area: Rect, mode: InputMode, pop
     let offer = match mode {
         _ if ctx.ui.location.shows(Overlay::Menu) => MENU,
         InputMode::View(ViewId::Messages) if ctx.ui.listening().is_some() => CONVERSATION,
+        InputMode::View(view) if view.is_links(ctx.snapshot) => LINKS,
         _ => Offer { actions: main_actions(mode, ctx.snapshot, ctx.ui.shows_diagram()), names: &[] },
     };
     offered_keys(ctx, area, mode, popup, offer);
@@ -145,14 +156,14 @@ pub(crate) fn messages(
 ) {
     let snapshot = ctx.snapshot;
     // The first view of a single node shows its download, and says how to get a peer.
-    let is_on_page = |problem: &Problem| {
-        snapshot.is_single()
-            && snapshot.problems.len() == 1
-            && matches!(problem.kind, ProblemKind::NoPeers | ProblemKind::Syncing)
+    let all = ctx.ui.summary.assessment.problems();
+    let is_on_page = |group: &ProblemGroup| {
+        snapshot.is_single() && all.len() == 1 && matches!(group.problem.kind, ProblemKind::NoPeers | ProblemKind::Syncing)
     };
-    let worst = snapshot.problems.first().zip(view);
+    let worst = all.first().zip(view);
     // In a cluster, the user has caused the problems. Elsewhere they are news.
-    let is_urgent = snapshot.kind != RunKind::Experiment && worst.is_some_and(|(problem, _)| problem.severity > Severity::Notice);
+    let needs_attention = worst.is_some_and(|(group, _)| group.problem.severity > Severity::Notice);
+    let is_urgent = snapshot.kind != RunKind::Experiment && needs_attention;
     let deeds = &ctx.ui.play.deeds;
     let follows_action = view.is_some() && (!is_urgent || deeds.has_news());
 
@@ -160,7 +171,7 @@ pub(crate) fn messages(
         (_, None, _) if follows_action && let Some(progress) = &deeds.progress => {
             latest_action::draw_progress(ctx, area, progress);
         }
-        (Some((problem, view)), None, _) if problem.severity > Severity::Notice => problems::draw_line(ctx, area, problem, view),
+        (Some((problem, view)), None, _) if needs_attention => problems::draw_line(ctx, area, problem, view),
         (_, Some(message), _) => latest_action::draw_message(ctx, area, message, worst.is_some()),
         (_, _, Some(explanation)) => ctx.placeholder(area, explanation),
         _ if !snapshot.faults.is_empty() => faults::short(ctx, area),

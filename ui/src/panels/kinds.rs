@@ -1,9 +1,8 @@
-//! Messages by kind, the most frequent first.
+//! The received messages by kind, as bars of their bytes. The rows always add up to the total below them.
 
 use crate::canvas::layout;
-use crate::canvas::line_writer::{LineWriter, width};
+use crate::canvas::line_writer::width;
 use crate::state::RenderContext;
-use crate::widgets::list::{Scroll, rows};
 use ratatui::layout::Rect;
 use ratatui::style::Style;
 use rumormill_node::shared_sort::SharedSort;
@@ -11,130 +10,155 @@ use rumormill_scenario::state::model::MessageCount;
 use rumormill_scenario::values::format;
 use std::cmp::Reverse;
 
-/// Columns of the longest kind that is shown in full.
+/// Columns of the shortest and of the longest name of a row.
+const MIN_KIND: usize = 14;
 const MAX_KIND: usize = 19;
-const COUNT: usize = format::COUNT_WIDTH + 2;
-const RATE: usize = format::COUNT_WIDTH + 3;
+const COUNT: usize = format::COUNT_WIDTH + 5;
 const BYTES: usize = format::BYTES_WIDTH + 2;
-const GAP: usize = 2;
-/// Rows below the kinds: received, duplicates, lost.
-const TOTALS: u16 = 3;
+const MAX_BAR: usize = 40;
+/// Rows from which the panel has room for the titles of the columns, and then for the reasons of drops.
+const ROOM_FOR_TITLES: u16 = 7;
+const ROOM_FOR_DROPS: u16 = 12;
+/// The reasons for drops that are listed.
+const DROPS: usize = 3;
 
-/// Columns of a kind and its count where several share a row. The longest kinds are cut off.
-fn short_columns(kinds: &[&MessageCount]) -> usize {
-    kinds.iter().map(|kind| width(&kind.kind)).max().unwrap_or(0).min(MAX_KIND) + 1 + format::COUNT_WIDTH
+#[derive(Debug, PartialEq, Eq)]
+struct Bar {
+    name: String,
+    messages: u64,
+    bytes: u64,
 }
 
-/// A line for each kind, and a second one with the reasons if messages were dropped.
-fn lines<'a>(kinds: &'a [&'a MessageCount]) -> impl Iterator<Item = (&'a MessageCount, bool)> {
+impl Bar {
+    fn sum(name: String, kinds: &[&MessageCount]) -> Self {
+        let messages = kinds.iter().map(|kind| kind.count).fold(0, u64::saturating_add);
+        let bytes = kinds.iter().map(|kind| kind.bytes).fold(0, u64::saturating_add);
+        Self { name, messages, bytes }
+    }
+}
+
+/// The kinds that have been received, those with the most bytes first.
+fn received(messages: &[MessageCount]) -> Vec<&MessageCount> {
+    let mut kinds: Vec<&MessageCount> = messages.iter().filter(|kind| kind.count > 0).collect();
+    kinds.shared_sort_by_key(|kind| Reverse(kind.bytes));
     kinds
-        .iter()
-        .flat_map(|kind| [(*kind, false), (*kind, true)])
-        .filter(|(kind, has_reasons)| !has_reasons || !kind.dropped.is_empty())
 }
 
-pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, scroll: &mut Scroll) {
+/// A bar for each kind. If there are too few rows, the last one has all the rest.
+fn bars(kinds: &[&MessageCount], rows: usize) -> Vec<Bar> {
+    let own = if kinds.len() <= rows { kinds.len() } else { rows.saturating_sub(1) };
+    let (listed, rest) = kinds.split_at(own);
+
+    let mut bars: Vec<Bar> = listed.iter().map(|kind| Bar::sum(kind.kind.clone(), &[kind])).collect();
+    if !rest.is_empty() && own > 0 {
+        bars.push(Bar::sum(format!("{} other kinds", rest.len()), rest));
+    }
+    bars
+}
+
+/// `dropped 12 transaction: rate limit`, the most frequent first.
+fn drops(messages: &[MessageCount]) -> Vec<String> {
+    let mut drops: Vec<(u64, String)> = Vec::new();
+    for kind in messages {
+        for (reason, count) in &kind.dropped {
+            drops.push((*count, format!("{} dropped: {} {reason}", kind.kind, format::count(*count))));
+        }
+    }
+    drops.shared_sort_by_key(|(count, _)| Reverse(*count));
+    drops.into_iter().take(DROPS).map(|(_, line)| line).collect()
+}
+
+pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect) {
+    let theme = ctx.theme;
+    let messages = &ctx.snapshot.messages;
+    let rate = format!("{} msg/s", format::count(messages.iter().map(|kind| kind.rate).sum()));
+    let note = ctx.join([(ctx.snapshot.nodes.len() > 1).then(|| "all nodes".to_owned()), Some(rate)]);
+    let inside = ctx.frame(area, "Messages by kind", &note);
+
+    let kinds = received(messages);
+    if kinds.is_empty() {
+        return ctx.placeholder(inside, "no messages yet");
+    }
+    let drops = if inside.height >= ROOM_FOR_DROPS { drops(messages) } else { Vec::new() };
+    let names = kinds.iter().map(|kind| width(&kind.kind)).max().unwrap_or(0).clamp(MIN_KIND, MAX_KIND) + 1;
+    let columns = Columns { names, bar: usize::from(inside.width).saturating_sub(names + BYTES + COUNT + 2).min(MAX_BAR) };
+
+    let (titles, list) = layout::top(inside, u16::from(inside.height >= ROOM_FOR_TITLES));
+    let mut writer = ctx.line(titles);
+    writer.skip(1).left(names + columns.bar, "received", theme.label);
+    writer.right(BYTES, "bytes", theme.label).right(COUNT, "messages", theme.label);
+
+    // The total and the line about waste follow the bars.
+    let bars = bars(&kinds, usize::from(list.height).saturating_sub(2 + drops.len()));
+    let longest = bars.iter().map(|bar| bar.bytes).max();
+    for (row, bar) in bars.iter().enumerate() {
+        columns.draw(ctx, layout::row(list, row), bar, longest, theme.text);
+    }
+    columns.draw(ctx, layout::row(list, bars.len()), &Bar::sum("total".to_owned(), &kinds), None, theme.title);
+
+    draw_waste(ctx, layout::row(list, bars.len() + 1));
+    for (row, line) in (bars.len() + 2..).zip(&drops) {
+        ctx.line(layout::row(list, row)).skip(1).put(line, theme.warn);
+    }
+}
+
+/// The widths that depend on the panel.
+struct Columns {
+    names: usize,
+    bar: usize,
+}
+
+impl Columns {
+    /// `longest` is the number of bytes that fills a bar; `None` leaves the bar out.
+    fn draw(&self, ctx: &mut RenderContext<'_>, row: Rect, bar: &Bar, longest: Option<u64>, style: Style) {
+        let theme = ctx.theme;
+        let mut writer = ctx.line(row);
+        writer.skip(1).left(self.names - 1, &bar.name, style).skip(1);
+        if let Some(longest) = longest {
+            writer.bar(self.bar, bar.bytes as f64, longest as f64, theme.inbound, theme.border);
+        }
+
+        // A number that is cut off would be wrong.
+        writer.column(1 + self.names + self.bar);
+        for (columns, number) in [(BYTES, format::bytes(bar.bytes)), (COUNT, format::count(bar.messages))] {
+            if writer.room() >= columns {
+                writer.right(columns, &number, style);
+            }
+        }
+    }
+}
+
+/// `12% duplicates, 3 lost`
+fn draw_waste(ctx: &mut RenderContext<'_>, row: Rect) {
     let theme = ctx.theme;
     let totals = ctx.snapshot.totals;
-    let mut kinds: Vec<&MessageCount> = ctx.snapshot.messages.iter().collect();
-    kinds.shared_sort_by_key(|kind| Reverse((kind.count, kind.sent)));
-    let kinds = &kinds[..];
+    let duplicates = format!("{}% duplicates", format::percent(totals.duplicates, totals.messages_in.max(1)));
 
-    let rate = format!("{} msg/s", format::count(kinds.iter().map(|kind| kind.rate).sum()));
-    let note = if ctx.snapshot.nodes.len() > 1 { format!("all nodes {} {rate}", ctx.glyphs.separator) } else { rate };
-    let inside = ctx.frame(area, "Messages by kind", &note);
-    let duplicates = format!("{}%", format::percent(totals.duplicates, totals.messages_in.max(1)));
-    let drops_style = if totals.drops > 0 { theme.warn } else { theme.text };
-    // A few rows of the table would hide most kinds.
-    let has_all_rows = usize::from(inside.height) > lines(kinds).count() + usize::from(TOTALS);
-    if inside.height <= TOTALS + 2 || area.width == ctx.buf.area.width && !has_all_rows {
-        let (list, totals_area) = layout::bottom(inside, u16::from(inside.height > 1));
-        draw_short(ctx, list, kinds);
-        let mut writer = ctx.line(totals_area);
-        writer.skip(1).put("duplicates ", theme.label).put(&format::count(totals.duplicates), theme.text);
-        writer.put(&format!(" ({duplicates})  lost "), theme.label).put(&format::count(totals.drops), drops_style);
-        return;
-    }
-    let names = kinds.iter().map(|kind| width(&kind.kind)).max().unwrap_or(0).clamp(10, MAX_KIND) + 1;
-    let (list, _) = layout::bottom(inside, TOTALS);
-    // The totals follow the last kind, with a gap if there is room.
-    let (list, _) = layout::top(list, rows(lines(kinds).count().max(1), 2));
-    let totals_area = layout::top(inside, list.height).1;
-    let (header, list) = layout::top(list, 1);
-    let mut writer = ctx.line(header);
-    writer.skip(1).left(names, "kind", theme.label).right(COUNT, "in", theme.label);
-    writer.right(RATE, "in/s", theme.label).right(BYTES, "bytes", theme.label);
-    for title in ["out", "known"] {
-        put_if_it_fits(&mut writer, title, theme.label);
-    }
-    if kinds.is_empty() {
-        ctx.placeholder(list, "no messages yet");
-    }
-    let max_rate = kinds.iter().map(|kind| kind.rate).max().unwrap_or(0);
-    let lines: Vec<_> = lines(kinds).collect();
-    let visible = scroll.visible(usize::from(list.height), lines.len());
-    ctx.mark_cut(&visible, lines.len());
-    for (row, (kind, has_reasons)) in lines[visible].iter().enumerate() {
-        if *has_reasons {
-            let reasons = kind.dropped.iter().map(|(reason, count)| format!("{} {reason}", format::count(*count)));
-            let reasons = format!("dropped: {}", reasons.collect::<Vec<_>>().join(", "));
-            ctx.line(layout::row(list, row)).skip(3).put(&reasons, theme.warn);
-        } else {
-            draw_kind(ctx, layout::row(list, row), kind, max_rate, names);
-        }
-    }
-
-    let mut writer = ctx.line(totals_area);
-    writer.skip(1).left(names, "received", theme.label).right(COUNT, &format::count(totals.messages_in), theme.title);
-    writer.skip(RATE).right(BYTES, &format::bytes(totals.bytes_in), theme.title);
-    for (row, label, count, share, style, meaning) in [
-        (1, "duplicates", totals.duplicates, &*duplicates, theme.text, "already known"),
-        (2, "lost", totals.drops, "", drops_style, "on links or in full outboxes"),
-    ] {
-        let mut writer = ctx.line(layout::row(totals_area, row));
-        writer.skip(1).left(names, label, theme.label).right(COUNT, &format::count(count), style).right(RATE, share, style);
-        if writer.room() > meaning.len() + 2 {
-            writer.skip(2).put(meaning, theme.label);
-        }
+    let mut writer = ctx.line(row);
+    writer.skip(1).put(&duplicates, theme.label);
+    if totals.drops > 0 {
+        writer.put(", ", theme.label).put(&format!("{} lost", format::count(totals.drops)), theme.warn);
     }
 }
 
-/// Kinds and their counts, several in a row. A single row has nothing to be aligned with.
-fn draw_short(ctx: &mut RenderContext<'_>, area: Rect, kinds: &[&MessageCount]) {
-    let theme = ctx.theme;
-    let columns = if area.height == 1 { 0 } else { short_columns(kinds) };
+#[cfg(test)]
+mod tests {
+    use super::*;
 
-    let mut kinds = kinds.iter().copied().peekable();
-    for row in 0..usize::from(area.height) {
-        let mut writer = ctx.line(layout::row(area, row));
-        writer.skip(1);
-        let needed = |kind: &MessageCount| columns.max(width(&kind.kind).min(MAX_KIND) + 1 + format::count(kind.count).len());
-        while let Some(kind) = kinds.next_if(|kind| writer.room() >= needed(kind)) {
-            let count = format::count(kind.count);
-            writer.left(needed(kind) - count.len() - 1, &kind.kind, theme.text).skip(1).put(&count, theme.text).skip(GAP);
+    #[test]
+    fn bars_add_up_to_the_total_in_any_number_of_rows() {
+        let messages: Vec<MessageCount> = (0..6)
+            .map(|size| MessageCount { kind: format!("kind {size}"), count: size, bytes: 100 * size, ..MessageCount::default() })
+            .collect();
+        let kinds = received(&messages);
+
+        for rows in 2..=6 {
+            let bars = bars(&kinds, rows);
+            assert_eq!(bars.len(), rows.min(5));
+            assert_eq!(bars.iter().map(|bar| bar.bytes).sum::<u64>(), 1_500);
+            assert_eq!(bars.iter().map(|bar| bar.messages).sum::<u64>(), 15);
         }
-    }
-}
-
-/// Numbers that are cut off, or run into each other, would be wrong.
-fn put_if_it_fits(writer: &mut LineWriter<'_>, text: &str, style: Style) {
-    if writer.room() >= COUNT {
-        writer.right(COUNT, text, style);
-    }
-}
-
-fn draw_kind(ctx: &mut RenderContext<'_>, area: Rect, kind: &MessageCount, max_rate: u64, names: usize) {
-    let theme = ctx.theme;
-    let mut writer = ctx.line(area);
-    writer.skip(1).left(names - 1, &kind.kind, theme.text).skip(1);
-    writer.right(COUNT, &format::count(kind.count), theme.text).right(RATE, &format::count(kind.rate), theme.text);
-    writer.right(BYTES, &format::bytes(kind.bytes), theme.text);
-    for count in [kind.sent, kind.duplicates] {
-        put_if_it_fits(&mut writer, &format::count(count), theme.text);
-    }
-    writer.skip(2);
-    let columns = writer.room().saturating_sub(1).min(24);
-    if columns >= 4 {
-        writer.bar(columns, kind.rate as f64, max_rate as f64, theme.inbound, theme.border);
+        assert_eq!(bars(&kinds, 4)[3], Bar { name: "2 other kinds".to_owned(), messages: 3, bytes: 300 });
+        assert_eq!(bars(&kinds, 1), []);
     }
 }

@@ -96,7 +96,7 @@ fn draw_time_left(ctx: &mut RenderContext<'_>, area: Rect, fault: &FaultLine) ->
 fn offer_problems(ctx: &mut RenderContext<'_>, area: Rect) {
     /// Columns of the key, and of the gaps around it.
     const KEY: usize = 6;
-    let count = ctx.snapshot.problems.len();
+    let count = ctx.ui.summary.assessment.problems().len();
     let hint = format::plural(count as u64, "problem", "problems");
     if count > 0 && hint.len() + KEY <= area.width.into() {
         problems::draw_hint(ctx, area, &hint);

@@ -153,7 +153,7 @@ impl Links {
         let snapshot = ctx.snapshot;
         let links = sorted(ctx.ui);
         let changed = links.iter().filter(|(change, _)| *change != Change::None).count();
-        // Nobody configures the links between an operator's nodes.
+        // A class that you only look at has no configured links.
         let is_measured_only = !snapshot.controls.faults && snapshot.links.iter().all(|link| link.configured.is_none());
         let note = if is_measured_only {
             format::plural(links.len() as u64, "link", "links")

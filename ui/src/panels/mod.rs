@@ -20,6 +20,7 @@ pub(crate) mod header;
 pub(crate) mod kinds;
 pub(crate) mod lag;
 mod latest_action;
+pub(crate) mod link_matrix;
 pub(crate) mod links;
 pub(crate) mod menu;
 pub(crate) mod mining;

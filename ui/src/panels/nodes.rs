@@ -78,11 +78,11 @@ pub(crate) fn name_and_state(nodes: &[Node], state_priority: u8) -> [Column; 2] 
     let longest_word = if nodes.iter().any(|node| node.sync.phase == SyncPhase::Paused) {
         Condition::SyncPaused
     } else if nodes.iter().any(|node| node.record.is_some()) {
-        Condition::Connecting
+        Condition::Unreachable
     } else {
         Condition::BadLinks
     };
-    let max_name = if nodes.iter().any(|node| node.is_unnamed) { MAX_ADDRESS } else { MAX_NAME };
+    let max_name = if nodes.iter().any(|node| node.is_unnamed || node.id.is_empty()) { MAX_ADDRESS } else { MAX_NAME };
     [
         Column::text(0, "  node", longest(|node| &node.name).clamp(4, max_name) + 3),
         Column::text(state_priority, "state", behavior.clamp(longest_word.word().len(), 16) + 1),
@@ -202,6 +202,7 @@ fn draw_cause(ctx: &mut RenderContext<'_>, area: Rect, node: &Node) {
     let cause = match (condition, ctx.ui.summary.assessment.reason(node)) {
         (Condition::Stopped, _) => format!("at {since}"),
         (Condition::NoAnswer, _) if !node.id.is_empty() => format!("since {since}"),
+        (Condition::Unreachable, _) => format!("from here since {since}, but its peers reach it"),
         (Condition::NoAnswer | Condition::Down, _) => match node.reason.as_deref().unwrap_or_default() {
             // Nobody knows since when.
             reason if node.id.is_empty() => reason.to_owned(),
@@ -326,7 +327,8 @@ impl Nodes {
             writer.skip(SIGN);
             table::row(&mut writer, theme, &columns, cells);
             values.row(&mut writer, theme, rows[position].0);
-            if let Some(record) = &rows[position].0.record {
+            let seen = ctx.ui.past().and_then(|past| past.records.get(&rows[position].0.index));
+            if let Some(record) = seen.or(rows[position].0.record.as_ref()) {
                 track_record::draw(ctx, strip_at(at), record);
             }
             let numbers = layout::left(at, (SIGN + columns[0].width + columns[1].width) as u16).1;

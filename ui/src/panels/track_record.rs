@@ -53,7 +53,7 @@ fn symbol(ctx: &RenderContext<'_>, period: Period) -> (&'static str, Style) {
 
 /// The title, and as much of the legend as fits.
 pub(super) fn header(ctx: &mut RenderContext<'_>, row: Rect) {
-    let words = [(Severity::Critical, "down"), (Severity::Warning, "incident"), (Severity::Notice, "download")];
+    let words = [(Severity::Critical, "down"), (Severity::Warning, "trouble"), (Severity::Notice, "download")];
     let (legend, label) = (words.map(|(severity, word)| (symbol(ctx, Period::Known(Some(severity))), word)), ctx.theme.label);
     let mut writer = ctx.line(row);
     writer.put(TITLE, label);

@@ -44,8 +44,8 @@ use rumormill_node::small_map::SmallMap;
 use rumormill_scenario::preset::Stage;
 use rumormill_scenario::state::diagnosis::Assessment;
 use rumormill_scenario::state::model::{
-    FaultKind, MessageCount, Node, Payment, Relay, RelayKind, RunCommand, RunKind, Sequence, Severity, Snapshot, SyncDetails,
-    Totals,
+    FaultKind, MessageCount, Node, Past, Payment, Relay, RelayKind, RunCommand, RunKind, Sequence, Severity, Snapshot,
+    SyncDetails, Totals,
 };
 use rumormill_scenario::values::format;
 use spotlight::Spotlight;
@@ -66,6 +66,8 @@ pub(crate) struct UiState {
     latest: Arc<Snapshot>,
     /// By the index of each node.
     pub sync_details: Arc<BTreeMap<u32, SyncDetails>>,
+    /// One for each network.
+    pub pasts: Arc<[Past]>,
     pub summary: Summary,
     pub location: Location,
     /// Index of the selected node. It and its peer go along from screen to screen.
@@ -200,6 +202,11 @@ impl UiState {
             self.location.deselect_links();
         }
         self.keep_a_peer_selected();
+    }
+
+    /// The past of the shown network, unless the program gives only snapshots.
+    pub(crate) fn past(&self) -> Option<&Past> {
+        self.pasts.iter().find(|past| past.network == self.snapshot.network)
     }
 
     /// Prepares for the outcome of a command.

@@ -43,6 +43,7 @@ const DETAILS: &[(&str, &str)] = &[
     ("flooding", "It sends a peer far more messages than the others do"),
     ("penalized", "It has broken the rules, and lost reputation with its peers"),
     ("no answer", "The node may be frozen or out of reach"),
+    ("unreachable", "Its peers reach it, but its RPC port doesn't answer you"),
     ("paused", "The node does not respond, but its connections stay open"),
     ("cut off", "A fault has cut all of the node's links"),
     ("alone", "The node has no peers, so it doesn't hear about new blocks"),

@@ -11,7 +11,7 @@ use crate::state::{RenderContext, UiState};
 use crate::view_id::Panel;
 use crate::widgets::list::{Cursor, Scroll, rows};
 use ratatui::layout::Rect;
-use rumormill_scenario::state::model::{FaultLine, RunKind, UserCommand};
+use rumormill_scenario::state::model::{FaultLine, UserCommand};
 
 const FAULTS: Panel = 0;
 const TIMELINE: Panel = 1;
@@ -48,7 +48,6 @@ impl View for Faults {
     fn has_panel(&self, ui: &UiState, panel: Panel) -> bool {
         let snapshot = &ui.snapshot;
         match panel {
-            FAULTS => snapshot.kind == RunKind::Experiment,
             TIMELINE => !snapshot.timeline.is_empty(),
             EXPECTATIONS => !snapshot.expectations.is_empty(),
             _ => true,
@@ -79,7 +78,6 @@ impl View for Faults {
             Action::UndoSelected if let Some(fault) = self.selected(ui) => {
                 return Outcome::Send(UserCommand::Undo(Some(fault.number)));
             }
-            Action::Back if !self.has_panel(ui, FAULTS) => return Outcome::Leave,
             Action::Back if ui.focus() != FAULTS => {
                 ui.set_focus(FAULTS);
                 self.timeline = 0;
@@ -115,14 +113,14 @@ impl View for Faults {
         let if_present = |panel, length| if self.has_panel(ctx.ui, panel) { length } else { 0 };
         let [faults, timeline, expectations, links] = if size == Size::Full {
             // The lines for presets need the whole width.
-            let (faults, rest) = layout::top(area, if_present(FAULTS, (area.height / 4).max(5)));
+            let (faults, rest) = layout::top(area, (area.height / 4).max(5));
             let (timeline, right) = layout::left(rest, if_present(TIMELINE, layout::share(rest.width, 46)));
             // An expectation and its measured value take a row each.
             let room = right.height.saturating_sub(MIN_LINKS).max(right.height / 2);
             let (expectations, links) = layout::top(right, if_present(EXPECTATIONS, rows(expectations * 2 + 1, 2).min(room)));
             [faults, timeline, expectations, links]
         } else {
-            let (faults, rest) = layout::top(area, if_present(FAULTS, (area.height / 5).max(2)));
+            let (faults, rest) = layout::top(area, (area.height / 5).max(2));
             let half = rest.height / 2;
             let with_values = Some(rows(expectations * 2, 1)).filter(|rows| *rows <= half);
             let needed = with_values.unwrap_or(rows(expectations, 1)).min(half).max(2);

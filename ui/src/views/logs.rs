@@ -29,6 +29,8 @@ const NEAR: Duration = Duration::from_secs(3);
 pub(crate) struct Logs {
     /// The most verbose level shown.
     level: LogLevel,
+    /// Blocks and payments are left out, unless the user searches.
+    hides_routine: bool,
     filter: String,
     /// Matching lines after the last visible one.
     lines_below: usize,
@@ -60,6 +62,7 @@ impl Default for Logs {
     fn default() -> Self {
         Self {
             level: LogLevel::Info,
+            hides_routine: true,
             filter: String::new(),
             lines_below: 0,
             rows: 0,
@@ -72,8 +75,24 @@ impl Default for Logs {
 }
 
 impl Logs {
+    /// What led up to an event can be a block.
+    fn is_brief(&self) -> bool {
+        self.hides_routine && self.level == LogLevel::Info && self.filter.is_empty() && self.moment.is_none()
+    }
+
+    /// The level info comes twice: first without the routine lines, and then with them.
+    fn next_level(&mut self) {
+        if self.is_brief() {
+            self.hides_routine = false;
+            return;
+        }
+        self.level = LEVELS.into_iter().find(|level| *level > self.level).unwrap_or(LogLevel::Error);
+        self.hides_routine = true;
+    }
+
     fn matches(&self, line: &LogLine, ui: &UiState) -> bool {
         line.level <= self.level
+            && !(self.is_brief() && line.is_routine())
             && (!ui.here().one_node || line.node == Some(ui.node))
             && (contains(&line.text, &self.filter) || contains(&line.target, &self.filter))
     }
@@ -101,7 +120,8 @@ impl Logs {
 
 impl View for Logs {
     fn opened(&mut self, ui: &mut UiState) {
-        *self = Self { level: self.level, filter: std::mem::take(&mut self.filter), rows: self.rows, ..Self::default() };
+        let Self { level, hides_routine, rows, .. } = *self;
+        *self = Self { level, hides_routine, rows, filter: std::mem::take(&mut self.filter), ..Self::default() };
         let Screen::LogAt { node, at } = *ui.screen() else { return };
 
         self.following = false;
@@ -132,7 +152,7 @@ impl View for Logs {
                 ui.choose_node(action);
                 self.seeks_moment = self.moment.is_some();
             }
-            Action::NextLevel => self.level = LEVELS.into_iter().find(|level| *level > self.level).unwrap_or(LogLevel::Error),
+            Action::NextLevel => self.next_level(),
             Action::Follow => {
                 self.following = !self.following;
                 self.seeks_moment = false;
@@ -172,7 +192,10 @@ impl View for Logs {
             self.moment.filter(is_too_early).map(|moment| format!("no lines from {} are kept", ctx.ui.date_and_time(moment))),
             (!snapshot.is_single())
                 .then(|| ctx.ui.shown_node().map_or("all nodes".into(), |node| snapshot.node_name(node)).into_owned()),
-            Some(format!("{} and above", self.level.into_str())),
+            Some(match ctx.key_label(Action::NextLevel) {
+                Some(key) if self.is_brief() => format!("{key} adds blocks and payments"),
+                _ => format!("{} and above", self.level.into_str()),
+            }),
             Some(if self.following { "following" } else { "not following" }.to_owned()),
             filter_note(&self.filter),
         ]);

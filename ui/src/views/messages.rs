@@ -32,7 +32,6 @@ const KIND_ROWS: u16 = 24;
 pub(crate) struct Messages {
     relays: Relays,
     trace: Scroll,
-    kinds: Scroll,
 }
 
 /// The message whose path is shown.
@@ -51,7 +50,6 @@ impl View for Messages {
         // A message that was opened from the list stays selected there.
         if !ui.location.is_within_view() {
             self.relays.cursor.selected = None;
-            self.kinds = Scroll::default();
         }
     }
 
@@ -62,7 +60,7 @@ impl View for Messages {
     fn step(&mut self, ui: &mut UiState, by: isize) {
         match ui.focus() {
             _ if traced(ui).is_some() => self.trace.step(by),
-            KINDS => self.kinds.step(by),
+            KINDS => {}
             _ => self.relays.step(by, ui),
         }
     }
@@ -121,7 +119,7 @@ impl View for Messages {
             CONTEXT => self.relays.draw(ctx, area),
             _ if let Some(relay) = traced(ctx.ui) => trace::draw(ctx, area, relay, &mut self.trace),
             LIST => self.relays.draw(ctx, area),
-            KINDS => kinds::draw(ctx, area, &mut self.kinds),
+            KINDS => kinds::draw(ctx, area),
             _ => bandwidth::draw(ctx, area, ctx.ui.selected_node().filter(|_| ctx.ui.here().one_node)),
         }
     }

@@ -7,6 +7,7 @@ pub(crate) mod conversation;
 pub(crate) mod diagram;
 pub(crate) mod faults;
 pub(crate) mod help;
+pub(crate) mod links;
 pub(crate) mod logs;
 pub(crate) mod messages;
 pub(crate) mod node;
@@ -50,6 +51,10 @@ pub(crate) trait View: CopyView {
     }
     /// Moves the selection by some rows in the panel with the focus.
     fn step(&mut self, ui: &mut UiState, by: isize);
+    /// Moves it by some columns, if the view has columns in place of several panels. Returns whether it has.
+    fn step_sideways(&mut self, _ui: &mut UiState, _by: isize) -> bool {
+        false
+    }
     fn perform(&mut self, action: Action, ui: &mut UiState) -> Outcome;
     /// Selects a row of the list in the panel with the focus.
     fn select(&mut self, _ui: &mut UiState, _row: usize) {}
@@ -128,7 +133,11 @@ impl ViewId {
 
     /// What its tab says. Nobody can inject faults into watched nodes, which leaves only their links.
     pub(crate) fn title(self, snapshot: &Snapshot) -> &'static str {
-        if self == Self::Faults && snapshot.kind == RunKind::Watch { "Links" } else { self.name() }
+        if self.is_links(snapshot) { "Links" } else { self.name() }
+    }
+
+    pub(crate) fn is_links(self, snapshot: &Snapshot) -> bool {
+        self == Self::Faults && snapshot.kind == RunKind::Watch
     }
 
     /// The next view that applies, in steps of `by` places; after the last one comes the first.

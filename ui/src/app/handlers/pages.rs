@@ -13,6 +13,7 @@ use crate::views::View;
 use crate::views::conversation::ConversationPage;
 use crate::views::diagram::DiagramPage;
 use crate::views::help::Help;
+use crate::views::links::Links;
 use crate::views::page::Page;
 use crate::widgets::list::row_step;
 use std::collections::BTreeMap;
@@ -22,6 +23,7 @@ pub(crate) struct Pages {
     views: Vec<Page>,
     diagram: Page,
     conversation: Page,
+    links: Page,
     pub help: Help,
     pub problems: Problems,
     pub menu: Menu,
@@ -35,6 +37,7 @@ impl Default for Pages {
             views: ViewId::ALL.iter().map(|view| Page::new(view.create())).collect(),
             diagram: Page::new(Box::<DiagramPage>::default()),
             conversation: Page::new(Box::<ConversationPage>::default()),
+            links: Page::new(Box::<Links>::default()),
             help: Help::default(),
             problems: Problems::default(),
             menu: Menu::default(),
@@ -60,6 +63,7 @@ impl Pages {
         match ui.screen() {
             Screen::Conversation(_) => &mut self.conversation,
             _ if ui.shows_diagram() => &mut self.diagram,
+            screen if screen.view().is_links(&ui.snapshot) => &mut self.links,
             screen => &mut self.views[screen.view() as usize],
         }
     }
@@ -75,6 +79,8 @@ impl Pages {
             Action::Show(other) => return Outcome::open_view(other),
             Action::NextView => return Outcome::Switch(Screen::View(view.step(1, &ui.snapshot))),
             Action::PreviousView => return Outcome::Switch(Screen::View(view.step(ViewId::ALL.len() - 1, &ui.snapshot))),
+            Action::NextPanel if self.view(ui).step_sideways(ui, 1) => {}
+            Action::PreviousPanel if self.view(ui).step_sideways(ui, -1) => {}
             Action::NextPanel => self.move_focus(1, ui),
             Action::PreviousPanel => self.move_focus(view.panels() - 1, ui),
             Action::Enlarge => ui.here_mut().enlarged = !ui.here().enlarged,

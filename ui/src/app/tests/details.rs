@@ -258,7 +258,7 @@ fn bans_do_not_displace_blocks() {
 }
 
 #[test]
-fn all_kinds_of_messages_are_visible_on_narrow_screens() {
+fn kinds_of_messages_add_up_on_narrow_screens() {
     let mut snapshot = snapshots::cluster(5, snapshots::TICK);
     let kinds = ["announce", "block", "block-accepted", "compact-block", "get-compact-block", "get-data", "get-headers"];
     let more = ["handshake", "handshake-ack", "headers", "new-block", "ping", "pong", "transaction"];
@@ -267,8 +267,10 @@ fn all_kinds_of_messages_are_visible_on_narrow_screens() {
     let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, snapshot);
     press(&mut app, "4");
     let shown = text(&drawn(&mut app, 80, 24));
-    let missing: Vec<_> = kinds.iter().chain(&more).filter(|kind| !shown.contains(&format!(" {kind} "))).collect();
-    assert!(missing.is_empty(), "{missing:?}\n{shown}");
+    let count_of = |name: &str| shown.lines().find(|line| line.starts_with(name)).and_then(|line| line.split_whitespace().last());
+    assert_eq!(count_of(" announce "), Some("1.2k"), "{shown}");
+    assert_eq!(count_of(" 11 other kinds "), Some("13.2k"), "{shown}");
+    assert_eq!(count_of(" total "), Some("16.8k"), "{shown}");
 }
 
 #[test]

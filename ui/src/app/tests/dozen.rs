@@ -12,7 +12,7 @@ fn showing(snapshot: Arc<Snapshot>) -> App {
     app_with(ThemeName::Default, GlyphSet::Unicode, Arc::unwrap_or_clone(snapshot))
 }
 
-fn screen(app: &mut App, (width, height): (u16, u16)) -> String {
+pub(super) fn screen(app: &mut App, (width, height): (u16, u16)) -> String {
     text(&drawn(app, width, height))
 }
 
@@ -64,7 +64,7 @@ fn peers_view_explains_a_peer_and_stays_on_it_when_it_leaves() {
     assert_eq!(press(&mut app, "X"), None, "no other peer is disconnected in its place");
 }
 
-fn thirteen_nodes() -> Run {
+pub(super) fn thirteen_nodes() -> Run {
     let names: Vec<String> = (0..13).map(|node| format!("node{node}")).collect();
     let mut run = Run::of_kind(RunKind::Watch, &names.iter().map(String::as_str).collect::<Vec<_>>(), 1_700_000_000);
     run.run_state.base.controls = Abilities { peers: true, joining: true, ..Abilities::default() };
@@ -93,7 +93,7 @@ fn dead_nodes_are_in_sight_on_any_screen() {
     let mut run = thirteen_nodes();
     run.apply(5_000, RunEvent::Down { node: 12, reason: "its process has ended".to_owned() });
     run.apply(6_000, RunEvent::Silent { node: 11, reason: "no answer".to_owned() });
-    let mut app = showing(run.snapshot(7_000));
+    let mut app = showing(run.snapshot(6_500));
 
     for size in SCREENS.into_iter().chain([(60, 15)]) {
         let page = screen(&mut app, size);

@@ -255,7 +255,7 @@ fn check_key(action: Action) {
         }
         Action::NextLevel => {
             act(&mut app, Action::Show(ViewId::Logs));
-            (0..3).for_each(|_| drop(act(&mut app, action)));
+            (0..4).for_each(|_| drop(act(&mut app, action)));
             let shown = page(&mut app);
             assert!(shown.contains("ERROR") && !shown.contains("INFO"), "{shown}");
         }

@@ -94,6 +94,7 @@ mod conversation;
 mod details;
 mod diagram;
 mod dozen;
+mod incidents;
 mod keys;
 mod layout;
 mod location;

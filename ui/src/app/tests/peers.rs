@@ -84,9 +84,9 @@ fn failing_addresses_come_first() {
 }
 
 #[test]
-fn messages_by_kind_begin_with_the_most_frequent() {
+fn messages_by_kind_begin_with_the_most_bytes() {
     let mut snapshot = single_node();
-    let kind = |name: String, count| MessageCount { kind: name, count, ..MessageCount::default() };
+    let kind = |name: String, count| MessageCount { kind: name, count, bytes: 100 * count, ..MessageCount::default() };
     snapshot.messages = (0..40).map(|number| kind(format!("kind-{number:02}"), number)).collect();
 
     for size in [(130, 26), (80, 24), (200, 55)] {

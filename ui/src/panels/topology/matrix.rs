@@ -119,7 +119,7 @@ fn draw_row(ctx: &mut RenderContext<'_>, row: Rect, cell: u16, node: &Node, stat
 }
 
 /// During a fork, the open links of a node have the color of its branch.
-fn look(ctx: &RenderContext<'_>, state: LinkState, node: Option<&Node>) -> (&'static str, Style) {
+pub(crate) fn look(ctx: &RenderContext<'_>, state: LinkState, node: Option<&Node>) -> (&'static str, Style) {
     let glyphs = ctx.glyphs;
     match state {
         LinkState::Open => {

@@ -3,7 +3,7 @@
 //! Snapshots share the rows that haven't changed, so a snapshot only costs what the previous kept one doesn't have. The estimate covers
 //! the lists that grow with the nodes, their peers and their traffic.
 
-use rumormill_scenario::state::model::{ChainBlock, Node, Peer, RecentEvent, Relay, Reorg, RunSnapshot, Snapshot};
+use rumormill_scenario::state::model::{ChainBlock, Node, Past, Peer, RecentEvent, Relay, Reorg, RunSnapshot, Snapshot};
 use std::collections::HashSet;
 use std::sync::Arc;
 
@@ -32,6 +32,9 @@ impl Scale {
         for details in snapshot.sync_details.values() {
             self.bytes += size_of_val(details);
             self.list(&details.lag, 0);
+        }
+        for past in snapshot.pasts.iter() {
+            self.past(past);
         }
         self.earlier = std::mem::take(&mut self.current);
         std::mem::take(&mut self.bytes)
@@ -170,6 +173,20 @@ impl Scale {
         self.list(blocks, 2 * NAME);
         for transfers in blocks.iter().filter_map(|block| block.transfers.as_ref()) {
             self.row(transfers);
+        }
+    }
+
+    fn past(&mut self, past: &Past) {
+        for groups in past.events_of_nodes.values().chain([&past.events]) {
+            if self.row(groups) {
+                for group in groups.iter() {
+                    self.events(std::slice::from_ref(&group.event));
+                    self.events(&group.parts);
+                }
+            }
+        }
+        for record in past.records.values() {
+            self.list(&record.troubles, 0);
         }
     }
 

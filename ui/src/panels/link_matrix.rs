@@ -1,0 +1,240 @@
+//! The links between watched nodes as a matrix of their pings, above the facts about the selected one.
+//!
+//! The selected node is the row, and the other end of the selected link is the column.
+
+use super::topology::matrix::{letter, look};
+use crate::canvas::layout;
+use crate::canvas::line_writer::width;
+use crate::state::{Hit, RenderContext, UiState};
+use crate::widgets::list::Scroll;
+use ratatui::layout::Rect;
+use rumormill_scenario::state::diagnosis::{LinkState, LinkStates};
+use rumormill_scenario::state::model::{Absence, LinkEnd, Node, Peer};
+use rumormill_scenario::values::format;
+use std::ops::Range;
+use std::time::Duration;
+
+/// Columns of a cell with only its symbol, with a ping too, and at most.
+const NARROW_CELL: usize = 3;
+const CELL_WITH_PING: usize = 9;
+const WIDEST_CELL: usize = 13;
+/// Columns for the letter of a row with its margins, and for the longest name.
+const LETTER: usize = 3;
+const MAX_NAME: usize = 21;
+/// Rows of the facts, with the gap above them.
+const FACTS: u16 = 4;
+
+#[derive(Clone, Default)]
+pub(crate) struct LinkMatrix {
+    rows: Scroll,
+    columns: Scroll,
+}
+
+/// The widths of the names on the left, and of each cell.
+#[derive(Debug, PartialEq, Eq)]
+struct Widths {
+    names: usize,
+    cell: usize,
+}
+
+impl Widths {
+    fn new(nodes: &[Node], columns: u16) -> Self {
+        let names = LETTER + nodes.iter().map(|node| width(&node.name)).max().unwrap_or(0).min(MAX_NAME) + 2;
+        let cell = usize::from(columns).saturating_sub(names) / nodes.len().max(1);
+        Self { names, cell: cell.clamp(NARROW_CELL, WIDEST_CELL) }
+    }
+
+    /// The cell in a row that is at a position among the visible ones.
+    fn cell(&self, row: Rect, position: usize) -> Rect {
+        let x = row.x.saturating_add((self.names + position * self.cell) as u16);
+        Rect { x, width: self.cell as u16 - 1, ..row }.intersection(row)
+    }
+}
+
+/// The other end of the selected link. Until the user chooses one, it's that of the selected node's worst link.
+pub(crate) fn other_end(ui: &UiState) -> Option<u32> {
+    if let Some(chosen) = ui.here().link_to.filter(|chosen| *chosen != ui.node) {
+        return Some(chosen);
+    }
+
+    let states = LinkStates::new(&ui.snapshot, &ui.summary.assessment);
+    let others = ui.snapshot.nodes.iter().map(|node| node.index).filter(|other| *other != ui.node);
+    others.rev().max_by_key(|other| states.between(ui.node, *other))
+}
+
+/// Selects another row, in the same column.
+pub(crate) fn step_row(ui: &mut UiState, by: isize) {
+    let column = other_end(ui);
+    let rows: Vec<u32> = ui.snapshot.nodes.iter().map(|node| node.index).collect();
+    ui.step_node(&rows, by);
+    ui.here_mut().link_to = column;
+}
+
+pub(crate) fn step_column(ui: &mut UiState, by: isize) {
+    let columns: Vec<u32> = ui.snapshot.nodes.iter().map(|node| node.index).filter(|other| *other != ui.node).collect();
+    let selected = other_end(ui);
+    let position = columns.iter().position(|column| Some(*column) == selected).unwrap_or(0);
+    ui.here_mut().link_to = columns.get(position.saturating_add_signed(by)).copied().or(selected);
+}
+
+impl LinkMatrix {
+    pub(crate) fn draw(&mut self, ctx: &mut RenderContext<'_>, area: Rect) {
+        let snapshot = ctx.snapshot;
+        let nodes = &snapshot.nodes;
+        let states = LinkStates::new(snapshot, &ctx.ui.summary.assessment);
+        let connected = states.iter().filter(|(_, state)| state.is_connected()).count();
+        let inside = ctx.frame(area, "Links", &format!("{} connected", format::exact(connected as u64)));
+        let other = other_end(ctx.ui);
+
+        let most = inside.height.saturating_sub(FACTS).max(inside.height.min(3));
+        let (matrix, facts) = layout::top(inside, u16::try_from(nodes.len() + 1).unwrap_or(most).min(most));
+        let (titles, list) = layout::top(matrix, 1);
+        let widths = Widths::new(nodes, inside.width);
+        let fitting = usize::from(inside.width).saturating_sub(widths.names) / widths.cell;
+
+        let column = other.and_then(|other| snapshot.position(other)).unwrap_or(0);
+        let columns = self.columns.visible_with(column, fitting, nodes.len());
+        let rows = self.rows.visible_with(snapshot.position(ctx.ui.node).unwrap_or(0), list.height.into(), nodes.len());
+        ctx.mark_cut(&rows, nodes.len());
+        let unobserved = snapshot.links.iter().filter(|link| matches!(link.to, LinkEnd::ExternalPeer(_)));
+        ctx.mark_undrawn_links(unobserved.count(), "");
+
+        let grid = Grid { widths, columns, states: &states, other };
+        grid.draw_titles(ctx, titles);
+        for (at, position) in layout::rows(list, rows) {
+            grid.draw_row(ctx, at, position);
+        }
+        if let Some((one, other)) = ctx.ui.selected_node().zip(other.and_then(|other| snapshot.node(other))) {
+            draw_facts(ctx, layout::top(facts, 1).1, [one, other], states.between(one.index, other.index));
+        }
+    }
+}
+
+struct Grid<'a> {
+    widths: Widths,
+    /// The positions of the nodes that have a column.
+    columns: Range<usize>,
+    states: &'a LinkStates,
+    /// The node of the selected column.
+    other: Option<u32>,
+}
+
+impl Grid<'_> {
+    /// Names if they all fit, and otherwise the letters of their rows.
+    fn draw_titles(&self, ctx: &mut RenderContext<'_>, row: Rect) {
+        let nodes = &ctx.snapshot.nodes;
+        let have_room = nodes.iter().all(|node| width(&node.name) < self.widths.cell);
+        for (shown, position) in self.columns.clone().enumerate() {
+            let node = &nodes[position];
+            let style = if Some(node.index) == self.other { ctx.theme.title } else { ctx.theme.label };
+            ctx.line(self.widths.cell(row, shown)).put(if have_room { &node.name } else { letter(position) }, style);
+        }
+    }
+
+    fn draw_row(&self, ctx: &mut RenderContext<'_>, row: Rect, position: usize) {
+        let theme = ctx.theme;
+        let nodes = &ctx.snapshot.nodes;
+        let node = &nodes[position];
+        let color = ctx.name_style(&node.name).bold();
+        ctx.line(row).skip(1).put(letter(position), theme.label).skip(1).left(self.widths.names - LETTER - 1, &node.name, color);
+        ctx.hit(row, Hit::Node(node.index));
+
+        for (shown, other) in nodes[self.columns.clone()].iter().enumerate().filter(|(_, other)| other.index != node.index) {
+            let cell = self.widths.cell(row, shown);
+            let state = self.states.between(node.index, other.index);
+            let (symbol, style) = match state {
+                Some(state) => look(ctx, state, None),
+                None => (ctx.glyphs.set.choose("·", "."), theme.border),
+            };
+            let text = match state {
+                Some(LinkState::Open) | None => connection(node, other).and_then(|peer| peer.rtt).map(format::millis),
+                // The latest ping of a lossy link is often quick.
+                Some(state) => Some(state.word().to_owned()),
+            };
+
+            let mut writer = ctx.line(cell);
+            writer.put(symbol, style);
+            if self.widths.cell >= CELL_WITH_PING {
+                writer.skip(1).put(&text.unwrap_or_default(), if state == Some(LinkState::Open) { theme.label } else { style });
+            }
+            ctx.hit(cell, Hit::Link(node.index, other.index));
+            if node.index == ctx.ui.node && Some(other.index) == self.other {
+                ctx.highlight(cell);
+            }
+        }
+    }
+}
+
+fn connection<'a>(node: &'a Node, other: &Node) -> Option<&'a Peer> {
+    node.peers.iter().find(|peer| peer.is_ready && peer.node == Some(other.index))
+}
+
+/// The state of a link, and how each of its ends sees it.
+fn draw_facts(ctx: &mut RenderContext<'_>, area: Rect, [one, other]: [&Node; 2], state: Option<LinkState>) {
+    let theme = ctx.theme;
+    let meaning = match state {
+        None => "have no link",
+        Some(LinkState::Open) => "are connected",
+        Some(LinkState::Slow) => "have a slow link: its pongs are often late",
+        Some(LinkState::Silent) => "have a silent link: a pong is overdue",
+        Some(LinkState::Unsteady) => "have a link that keeps dropping",
+        Some(LinkState::Banned) => "are kept apart by a ban",
+        Some(LinkState::Cut) => "are kept apart by a fault",
+        Some(_) => "have lost their link",
+    };
+    let style = state.map_or(theme.text, |state| look(ctx, state, None).1);
+    ctx.line(layout::row(area, 0)).skip(1).put(&format!("{} and {} {meaning}", one.name, other.name), style.bold());
+
+    for (row, (node, other)) in (1..).zip([(one, other), (other, one)]) {
+        let view = format!("{} {}", node.name, view_of(node, other, ctx.snapshot.clock.elapsed));
+        ctx.put_with_names(layout::inset(layout::row(area, row)), &view, theme.text);
+    }
+}
+
+/// What a node says about its link to another one. It continues the node's name.
+fn view_of(node: &Node, other: &Node, now: Duration) -> String {
+    let name = &other.name;
+    if !node.is_running() {
+        return "reports nothing".to_owned();
+    }
+    if let Some(ban) = node.bans.iter().find(|ban| ban.id == other.id) {
+        return format!("has banned {name} for another {}: {}", format::duration(ban.until.saturating_sub(now)), ban.reason);
+    }
+
+    if let Some(peer) = connection(node, other) {
+        let ping = match (peer.silent_since, peer.rtt) {
+            (Some(since), _) => format!("no pong for {}", format::duration(now.saturating_sub(since))),
+            (None, Some(rtt)) => {
+                let slowest = peer.rtt_history.iter().max().map_or(rtt, |micros| Duration::from_micros(*micros));
+                format!("ping {} (up to {})", format::millis(rtt), format::millis(slowest))
+            }
+            (None, None) => "no ping yet".to_owned(),
+        };
+        let age = format::duration(now.saturating_sub(peer.connected_at));
+        return format!("sends {}, {ping}, rates {name} {:+.0}, connected {age} ago", format::rate(peer.rate.1), peer.reputation);
+    }
+
+    match node.absent_peers.iter().find(|peer| peer.id.as_ref() == Some(&other.id)) {
+        Some(absent) => {
+            let reason = match &absent.absence {
+                Absence::Left(reason) | Absence::Refused(reason) => reason,
+                Absence::Dialing => "it is dialing",
+            };
+            format!("has been without {name} for {}: {reason}", format::duration(now.saturating_sub(absent.since)))
+        }
+        None => format!("has no connection to {name}"),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn dozen_nodes_have_pings_in_130_columns_and_all_fit_in_80() {
+        let nodes = vec![Node { name: "192.0.2.12".to_owned(), ..Node::default() }; 12];
+        assert_eq!(Widths::new(&nodes, 128), Widths { names: 15, cell: CELL_WITH_PING });
+        assert_eq!(Widths::new(&nodes, 78), Widths { names: 15, cell: 5 });
+        assert_eq!(Widths::new(&nodes, 20).cell, NARROW_CELL);
+    }
+}
