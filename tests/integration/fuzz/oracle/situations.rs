@@ -10,11 +10,14 @@ use rumormill_node::proto::{Protocol, ProtocolContext};
 use rumormill_scenario::preset::{Fault, TimedFault, TimelineEntry};
 use rumormill_scenario::values::LinkChange;
 use rumormill_scenario::{Adversaries, AttackKind, Preset, Selection};
+use std::ops::Range;
 use std::time::Duration;
 use strum::VariantArray;
 
 const SECOND: Duration = Duration::from_secs(1);
 pub(super) const BAN_TIME: Duration = Duration::from_secs(10);
+pub(super) const LOSSY_NODE: u32 = 2;
+pub(super) const LOSS: Range<Duration> = Duration::from_secs(10)..Duration::from_secs(130);
 /// Blocks that `n0` has at the start of a download. A pruned node keeps at most 319.
 const PRELOADED: u32 = 600;
 
@@ -68,6 +71,10 @@ pub(in super::super) enum Situation {
     SlowHeaders,
     /// The last node announces better chains, and never sends their blocks.
     WithheldBodies,
+    /// Each node in turn shuts down in order, and is back two seconds later.
+    RollingRestart,
+    /// All links of [`LOSSY_NODE`] lose a third of their packets during [`LOSS`].
+    LossyNode,
 }
 
 impl Situation {
@@ -95,11 +102,13 @@ impl Situation {
             Self::SimultaneousDials => &[Handover, Arrival, Departure, DepartureListed, StartsAndEnds, Repeats],
             Self::LostPayments => &[Waiting, TrafficTotals, ReorgTotals, StageFigure, Curve],
             Self::LossyLinks => &[SilentLink, DroppingLink],
-            Self::Bans => &[BanAsCause],
+            Self::Bans => &[BanAsCause, SplitOnce, Grouping, Headline],
             Self::CleanStop => &[OldValues, Agreement],
             Self::EarlyCrash => &[OldValues, UnknownValues],
             Self::SlowHeaders => &[NeverCaughtUp],
             Self::WithheldBodies => &[KeepsUp],
+            Self::RollingRestart => &[RestartOnce],
+            Self::LossyNode => &[LossyNodeOnce],
         };
         [&[Tip, Lifecycle, Peers, Ping, Traffic, Mempool, Header, Condition], special].concat()
     }
@@ -131,7 +140,8 @@ impl Situation {
 
     /// Whether somebody watches all nodes, as `watch` does. That takes too long for every situation.
     pub(super) const fn has_operator(self) -> bool {
-        matches!(self, Self::LossyLinks | Self::Bans | Self::CleanStop | Self::EarlyCrash | Self::FrozenSource)
+        use Situation::{Bans, CleanStop, EarlyCrash, FrozenSource, LossyLinks, LossyNode, RollingRestart};
+        matches!(self, LossyLinks | Bans | CleanStop | EarlyCrash | FrozenSource | RollingRestart | LossyNode)
     }
 
     /// The users who ban a node at [`BAN_TIME`], and those nodes.
@@ -210,11 +220,16 @@ pub(super) fn generate(seed: u64) -> Scenario {
             let fault = Fault::Link { change, from: Selection::All, to: Selection::All, one_way: false };
             Scenario { timeline: vec![entry(5, fault, Some(120))], duration: 130 * SECOND, ..network(calm, 4, rng) }
         }
-        Situation::Bans => {
-            let mut scenario = network(calm, rng.random_range(3..=5), rng);
-            scenario.edges = (0..scenario.nodes).flat_map(|to| (0..to).map(move |from| (from, to))).collect();
-            scenario.edges.sort_unstable();
-            Scenario { duration: 20 * SECOND, ..scenario }
+        Situation::Bans => Scenario { duration: 20 * SECOND, ..mesh(calm, rng.random_range(3..=5), rng) },
+        Situation::RollingRestart => {
+            let restarts = (0..4).map(|node| entry(10 + 15 * node, Fault::Leave(Selection::of_nodes([node])), Some(2)));
+            Scenario { timeline: restarts.collect(), duration: 60 * SECOND, links: near(), ..mesh(calm, 4, rng) }
+        }
+        Situation::LossyNode => {
+            let change = LinkChange { loss: Some(333_000), ..LinkChange::default() };
+            let kind = Fault::Link { change, from: Selection::of_nodes([LOSSY_NODE]), to: Selection::All, one_way: false };
+            let loss = TimelineEntry { at: LOSS.start, fault: TimedFault { kind, duration: Some(LOSS.end - LOSS.start) } };
+            Scenario { timeline: vec![loss], duration: LOSS.end, links: near(), ..mesh(calm, 5, rng) }
         }
         Situation::CleanStop => {
             let stop = entry(rng.random_range(5..30), Fault::Leave(Selection::of_nodes([1])), None);
@@ -276,6 +291,17 @@ fn network(scenario: Scenario, nodes: u32, rng: &mut ChaCha8Rng) -> Scenario {
         transactions_per_second,
         ..scenario
     }
+}
+
+/// The same with a link between each two nodes.
+fn mesh(scenario: Scenario, nodes: u32, rng: &mut ChaCha8Rng) -> Scenario {
+    let edges = (0..nodes).flat_map(|from| (from + 1..nodes).map(move |to| (from, to))).collect();
+    Scenario { edges, ..network(scenario, nodes, rng) }
+}
+
+/// The links between machines in one room.
+fn near() -> LinkConditions {
+    LinkConditions { latency: Duration::from_millis(2), ..LinkConditions::default() }
 }
 
 /// `n1` downloads from `n0`, which a fault may strike for good.

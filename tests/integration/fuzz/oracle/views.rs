@@ -4,7 +4,7 @@ use super::operator::Operator;
 use rumormill_node::proto::{Event, NodeEvent, Time};
 use rumormill_scenario::Preset;
 use rumormill_scenario::state::diagnosis::Assessment;
-use rumormill_scenario::state::model::{LogLevel, RunKind, Snapshot};
+use rumormill_scenario::state::model::{LogLevel, Past, RunKind, Snapshot};
 use rumormill_scenario::state::{CurrentEvents, Happening, Incident, Record, RunEvent, RunInfo, RunState};
 use rumormill_scenario::values::Speed;
 use std::collections::BTreeMap;
@@ -28,6 +28,9 @@ pub(super) struct View {
     pub viewer: Viewer,
     pub snapshot: Arc<Snapshot>,
     pub assessment: Assessment,
+    pub past: Past,
+    /// What `status` says that the first node has sent.
+    pub bytes_sent: u64,
     /// The node that it shows, unless it shows all.
     pub only: Option<u32>,
     /// The journal of that node.
@@ -174,11 +177,13 @@ impl Views {
 }
 
 fn view(viewer: Viewer, state: &mut RunState, only: Option<u32>, now: Time) -> View {
-    let snapshot = state.snapshot(now);
+    let run = state.run_snapshot(now);
     View {
         viewer,
-        assessment: Assessment::new(&snapshot),
-        snapshot,
+        assessment: Assessment::new(&run),
+        past: run.pasts[0].clone(),
+        bytes_sent: state.bytes_sent(0),
+        snapshot: run.snapshot,
         only,
         journal: state.journal(0).to_vec(),
         while_attaching: None,

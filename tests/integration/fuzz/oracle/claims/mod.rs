@@ -7,6 +7,7 @@ mod conditions;
 mod events;
 mod figures;
 mod header;
+mod incidents;
 mod links;
 mod payments;
 mod peer_details;
@@ -112,6 +113,14 @@ pub(super) enum Claim {
     ClockOffset,
     ClockBehindChain,
     LinkCell,
+    /// No problem is lost when problems are grouped.
+    Grouping,
+    Headline,
+    RestartOnce,
+    SplitOnce,
+    LossyNodeOnce,
+    BlockInterval,
+    BytesSent,
 }
 
 impl Claim {
@@ -124,6 +133,9 @@ impl Claim {
             Self::SilentLink | Self::BanAsCause | Self::LinkCell => &[Viewer::Cluster, Viewer::Operator],
             Self::DroppingLink => &[Viewer::Cluster, Viewer::Node, Viewer::Operator],
             Self::OldValues => &[Viewer::Cluster, Viewer::Watcher, Viewer::Operator],
+            Self::SplitOnce | Self::LossyNodeOnce => &[Viewer::Cluster, Viewer::Operator],
+            Self::RestartOnce => &[Viewer::Cluster, Viewer::Node, Viewer::Operator],
+            Self::BytesSent => &[Viewer::Node],
             Self::UnknownValues => &[Viewer::Operator],
             Self::Header | Self::Condition => &[Viewer::Cluster, Viewer::Node, Viewer::Watcher, Viewer::Operator],
             Self::Restarts => &[Viewer::Watcher],
@@ -209,6 +221,8 @@ pub(super) fn check<'a>(view: &'a View, truth: &'a Truth<'a>, elapsed: Duration,
     header::check(exam);
     conditions::check(exam);
     links::check(exam);
+    incidents::check(exam);
+    totals::block_interval(exam);
     // The rest of what an operator sees of each node is what the watcher of a single node sees.
     if view.viewer == Viewer::Operator {
         return;

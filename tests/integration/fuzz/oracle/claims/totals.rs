@@ -1,11 +1,15 @@
-//! Claims about the totals of a view: its pending payments, its traffic and its reorgs.
+//! Claims about the totals of a view: its pending payments, its traffic, its reorgs and the time between its blocks.
 
+use super::super::situations::Situation;
 use super::super::tally::Sums;
 use super::super::truth::Truth;
 use super::super::views::Viewer;
-use super::{Claim, Examination};
+use super::{Claim, Examination, SAMPLE};
+use rumormill_node::chain::Ledger;
+use rumormill_scenario::state::diagnosis::block_time;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::RangeInclusive;
+use std::time::Duration;
 
 /// The traffic of some runs of some nodes. The two differ only by what a node did after it could last be asked.
 #[derive(Default)]
@@ -84,6 +88,10 @@ pub(super) fn check(exam: &mut Examination<'_>) {
 
     // A watcher adds up the runs that it has seen, and the oracle doesn't know which those are.
     let run = truth.tape(index).tallies.len() - 1;
+    if exam.view.viewer == Viewer::Node {
+        let sent = Carried::new(truth, &[(index, run)]).range(|sums| sums.bytes_out);
+        expect_within(exam, Claim::BytesSent, "the total of sent bytes", Some(exam.view.bytes_sent), sent);
+    }
     if exam.view.viewer == Viewer::Node || run == 0 {
         sums(exam, &[(index, run)]);
     }
@@ -104,7 +112,39 @@ fn sums(exam: &mut Examination<'_>, runs: &[(u32, usize)]) {
         expect_within(exam, Claim::TrafficTotals, kind, Some(shown), real);
     }
 
+    // The bars of the Messages view add up to this.
+    let by_kind = snapshot.messages.iter().map(|row| row.count).sum();
+    expect_within(exam, Claim::TrafficTotals, "the sum of all kinds", Some(by_kind), carried.range(|sums| sums.messages_in));
+
     let reorgs: u64 = runs.iter().map(|&(node, run)| truth.tape(node).tallies[run].reorgs.len() as u64).sum();
     expect_within(exam, Claim::ReorgTotals, "reorgs", Some(totals.reorgs), reorgs..=reorgs);
     expect_within(exam, Claim::ReorgTotals, "combined_reorgs", Some(totals.combined_reorgs), reorgs.min(1)..=reorgs);
+}
+
+/// "a block every 4.1 s" is the mean over some of the latest blocks of a node's chain, and isn't said once all miners are dead.
+pub(super) fn block_interval(exam: &mut Examination<'_>) {
+    /// The most intervals in that mean.
+    const AVERAGED: u64 = 19;
+    let truth = exam.truth;
+    let scenario = truth.scenario;
+    let Some(shown) = block_time(&exam.view.snapshot, None) else { return };
+
+    if exam.view.viewer == Viewer::Cluster {
+        let can_grow = scenario.miners.is_empty() || scenario.miners.iter().any(|miner| truth.node(*miner).is_some());
+        let has_miner = can_grow || truth.running().any(|(_, node)| node.mining().is_some()) || truth.running().count() == 0;
+        exam.expect(Claim::BlockInterval, has_miner, || format!("there is a block every {shown:?} without a miner"));
+    }
+
+    // A block is dated at its arrival, which only an undisturbed network keeps close to the time in its header.
+    if !scenario.timeline.is_empty() || !scenario.adversaries.is_empty() || scenario.situation == Situation::Bans {
+        return;
+    }
+    let is_mean_of = |ledger: &Ledger, intervals: u64| {
+        let tip = ledger.tip();
+        let first = tip.height.checked_sub(intervals).and_then(|height| ledger.header(&ledger.at_height(height)?));
+        let span = first.map(|first| Duration::from_millis(tip.time.saturating_sub(first.time)));
+        span.is_some_and(|span| span.abs_diff(shown * intervals as u32) <= 2 * SAMPLE)
+    };
+    let is_true = truth.running().any(|(_, node)| (4..=AVERAGED).any(|intervals| is_mean_of(node.ledger(), intervals)));
+    exam.expect(Claim::BlockInterval, is_true, || format!("no chain has a block every {shown:?}"));
 }
