@@ -97,7 +97,7 @@ fn session_with_every_view_and_faults() {
 
     terminal.expect(":kill n2 1m\r", "✗ n2   down");
     terminal.expect(":restart n2\r", "● n2   in sync");
-    terminal.expect(":partition n0 n1 1h\r", "are cut off from n2");
+    terminal.expect(":partition n0 n1 1h\r", " cuts off n0, n1");
     terminal.resize(24, 80);
     terminal.wait(TIMEOUT, "a smaller page", |screen| screen.contains("\n── Network "));
     // The answer to the key can give way to the outcome before it is drawn.

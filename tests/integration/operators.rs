@@ -113,8 +113,9 @@ fn own_crash_opens_the_last_lines_before_it() {
     drop(crashing);
 
     let mut terminal = in_terminal(home, &["node", "0", "--data-dir", &directory, "--no-mine", "--listen", "127.0.0.1"]);
-    terminal.expect("", "started again");
-    terminal.press("wwj\r");
+    terminal.expect("", "crashed or was killed");
+    // The parts of the restart are the start, and below it the crash.
+    terminal.press("ww\rjj\r");
     wait_for_row(&mut terminal, &["last run", "listening on", &address]);
 }
 

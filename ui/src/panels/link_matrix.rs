@@ -64,7 +64,7 @@ pub(crate) fn other_end(ui: &UiState) -> Option<u32> {
 
 /// Selects another row, in the same column.
 pub(crate) fn step_row(ui: &mut UiState, by: isize) {
-    let column = other_end(ui);
+    let column = ui.here().link_to.or_else(|| other_end(ui));
     let rows: Vec<u32> = ui.snapshot.nodes.iter().map(|node| node.index).collect();
     ui.step_node(&rows, by);
     ui.here_mut().link_to = column;

@@ -392,6 +392,4 @@ fn chain_stalled(snapshot: &Snapshot, problems: &mut Vec<Symptom>) {
 }
 
 #[cfg(test)]
-mod incident_tests;
-#[cfg(test)]
 mod tests;

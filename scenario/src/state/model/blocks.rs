@@ -1,5 +1,6 @@
 //! Recent blocks.
 
+use crate::values::format;
 use rumormill_node::chain::{BlockId, Header, NodeId, Transfer};
 use rumormill_node::proto::{ChangedBody, HeaderDetails};
 use serde::{Deserialize, Serialize};
@@ -177,12 +178,13 @@ impl Reorg {
         (old != new).then(|| [old, new].map(branch_letter))
     }
 
-    /// `switched from A to B, deepest 4`
+    /// `dropped up to 4 blocks of A for B`
     pub fn change(&self) -> String {
-        let depth = if self.nodes.len() > 1 { "deepest" } else { "depth" };
+        let up_to = if self.nodes.len() > 1 && self.deepest > 1 { "up to " } else { "" };
+        let dropped = format!("dropped {up_to}{}", format::plural(self.deepest, "block", "blocks"));
         match self.letters() {
-            Some([old, new]) => format!("switched from {old} to {new}, {depth} {}", self.deepest),
-            None => format!("switched after block {}, {depth} {}", self.fork, self.deepest),
+            Some([old, new]) => format!("{dropped} of {old} for {new}"),
+            None => format!("{dropped} after block {}", self.fork),
         }
     }
 }

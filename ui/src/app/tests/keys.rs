@@ -168,9 +168,9 @@ fn check_key(action: Action) {
             act(&mut app, Action::Show(ViewId::Messages));
             act(&mut app, action);
             press(&mut app, "reorgq");
-            assert_eq!(page(&mut app).matches("switched after").count(), 0);
+            assert_eq!(page(&mut app).matches(" after block ").count(), 0);
             act(&mut app, Action::DeleteInputCharacter);
-            assert!(page(&mut app).contains("switched after"));
+            assert!(page(&mut app).contains(" after block "));
             assert!(!page(&mut app).contains(" ■ "));
         }
         Action::CommandLine => {
@@ -262,9 +262,9 @@ fn check_key(action: Action) {
         Action::AllNodes => {
             act(&mut app, Action::Show(ViewId::Logs));
             act(&mut app, Action::Right);
-            assert!(page(&mut app).contains("n0 · info"));
+            assert!(page(&mut app).contains("n0 · v adds"));
             act(&mut app, action);
-            assert!(page(&mut app).contains("all nodes · info"));
+            assert!(page(&mut app).contains("all nodes · v adds"));
             act(&mut app, Action::Show(ViewId::Messages));
             act(&mut app, Action::Right);
             assert!(page(&mut app).contains("through n0"));

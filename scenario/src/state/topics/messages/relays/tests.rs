@@ -237,7 +237,7 @@ fn reorg_is_listed() {
     let relay = &snapshot.relays[0];
     assert_eq!((relay.kind, relay.path.as_slice()), (RelayKind::Reorg, ["n3".to_owned()].as_slice()));
     // Without the blocks, the ids of the tips name the branches.
-    assert_eq!(relay.note, "switched after block 9, depth 2");
+    assert_eq!(relay.note, "dropped 2 blocks after block 9");
     assert_eq!(snapshot.totals.reorgs, 1);
 }
 
@@ -296,7 +296,7 @@ fn nodes_that_switch_together_are_one_reorg() {
     let heights = |blocks: &[crate::state::model::ChainBlock]| blocks.iter().map(|block| block.height).collect::<Vec<_>>();
     assert_eq!((heights(&reorg.old.blocks), heights(&reorg.new.blocks)), (vec![1, 2, 3, 4], vec![1, 2, 3, 4, 5]));
     let rows: Vec<_> = snapshot.relays.iter().filter(|relay| relay.kind == RelayKind::Reorg).collect();
-    assert_eq!((rows.len(), &*rows[0].path[0], &*rows[0].note), (1, "3 nodes", "switched from A to B, deepest 4"));
+    assert_eq!((rows.len(), &*rows[0].path[0], &*rows[0].note), (1, "3 nodes", "dropped up to 4 blocks of A for B"));
     assert_eq!((snapshot.totals.reorgs, snapshot.totals.combined_reorgs), (3, 1));
 }
 

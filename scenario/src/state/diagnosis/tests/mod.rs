@@ -1,3 +1,5 @@
+mod incidents;
+
 use super::agreement::names;
 use super::*;
 use crate::state::model::{

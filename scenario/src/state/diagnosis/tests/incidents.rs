@@ -1,9 +1,9 @@
 //! One incident is one problem and one event.
 
-use super::{Assessment, Condition, ProblemGroup};
-use crate::state::RunEvent;
+use crate::state::diagnosis::{Assessment, Condition, ProblemGroup};
 use crate::state::limits::GROUPED_REPORTS;
 use crate::state::model::{Direction, EventGroup, Node, RunKind, RunSnapshot, Severity, Snapshot};
+use crate::state::{Happening, Incident, RunEvent};
 use crate::testing::run::{Run, block, id};
 use rumormill_node::proto::{BanReason, ConnectionId, DisconnectReason, Event, PeerTraffic};
 use rumormill_node::wire::GoodbyeReason;
@@ -143,7 +143,7 @@ fn split_is_one_problem_and_one_event_once_it_has_lasted() {
     assert_eq!(headlines(&snapshot), ["bans split the network: 3 nodes are banned by dee, eve"]);
     assert_eq!(problems(&snapshot)[0].parts, snapshot.problems);
 
-    assert!(texts(&mut run, 102_999)[0].contains(" was banned by "));
+    assert!(!texts(&mut run, 102_999).concat().contains("split"));
     assert_eq!(texts(&mut run, 103_000), ["the network split: 3 nodes were banned by dee, eve", "5 nodes started"]);
 }
 
@@ -156,7 +156,7 @@ fn end_of_a_split_tells_the_reorgs_that_follow() {
     run.event(280_000, 4, Event::Unbanned { peer: id(0) });
     run.connect(280_000, 4, 0, 100);
     look(&mut run, 280_000);
-    let incident = crate::state::Incident { at: run.now(281_000), what: crate::state::Happening::Reorg { depth: 36 } };
+    let incident = Incident { at: run.now(281_000), what: Happening::Reorg { depth: 36 } };
     run.run_state.fold.add_to_journal(4, incident);
 
     let texts = texts(&mut run, 282_000);
