@@ -135,6 +135,12 @@ impl Simulation {
         self.world.set_network(index, network);
     }
 
+    /// Gives each of two stopped nodes the address that the other has had.
+    #[cfg(test)]
+    pub(crate) fn swap_addresses(&mut self, one: usize, other: usize) {
+        self.world.swap_addresses(one, other);
+    }
+
     /// Puts a node that has not been started yet behind a router. See [`NatTraversal`](crate::proto::NatTraversal) for what it does
     /// about that.
     pub fn set_router(&mut self, index: usize, router: Router) {

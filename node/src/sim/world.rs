@@ -135,6 +135,15 @@ impl World {
         self.public.insert(address, index);
     }
 
+    /// Both nodes have an address from [`Self::set_network`].
+    #[cfg(test)]
+    pub(super) fn swap_addresses(&mut self, one: usize, other: usize) {
+        for (index, address) in [(one, self.address_of(other)), (other, self.address_of(one))] {
+            self.addresses.insert(index, address);
+            self.public.insert(address, index);
+        }
+    }
+
     pub(super) fn address_of(&self, index: usize) -> SocketAddr {
         self.addresses.get(&index).copied().unwrap_or_else(|| Self::address(index))
     }

@@ -1,30 +1,47 @@
 //! Peers that are configured with a host name.
 //!
-//! The addresses behind a name may change at any time, as those of containers do. So a name is resolved again whenever none of its
-//! addresses is connected, and all of them are dialed.
+//! A name leads to whoever has it now. In containers, the name of a stopped peer vanishes, and another node may get its address. So:
+//!
+//! - A name is resolved again whenever its peer isn't connected, and all of its addresses are dialed.
+//! - A node that is new at those addresses may just have taken one over. Further lookups *confirm* it, if the name still leads there after
+//!   [`HOST_CONFIRMATION`]. From then on, that node counts as the named one, wherever it connects from.
+//! - A failed lookup is a failure only if the name has never worked. Otherwise its peer is away.
 
 use super::Discovery;
-use super::address_book::AddressBook;
+use crate::chain::NodeId;
 use crate::proto::context::Context;
-use crate::proto::limits::{HOST_CHECK, HOST_FAMILY_DELAY, HOST_PAUSE};
-use crate::proto::peers::Peers;
+use crate::proto::limits::{HOST_CHECK, HOST_CONFIRMATION, HOST_FAMILY_DELAY, HOST_PAUSE};
+use crate::proto::peers::{Peer, Peers};
 use crate::proto::timers::Timer;
-use crate::proto::{Failure, HostPeer, Time};
+use crate::proto::{Direction, DisconnectReason, Failure, HostPeer, Time};
 use std::net::{IpAddr, SocketAddr};
 use std::time::Duration;
 
 pub(super) struct Host {
     peer: HostPeer,
-    /// Those that the last lookup found, without the ones that turned out to be superfluous.
+    /// Those that the last lookup found, without the ones that turned out to be superfluous. They outlast a failed lookup, because
+    /// only the name server may be down.
     addresses: Vec<SocketAddr>,
     /// Whether an answer is expected.
     queried: bool,
-    /// Since when none of the addresses is connected.
-    unconnected: Time,
+    contact: Contact,
+    /// When the contact last changed.
+    since: Time,
+    /// The node that lookups have last confirmed.
+    confirmed: Option<NodeId>,
     /// When the name may be resolved next.
     next: Time,
     /// Why the last lookup failed.
     error: Option<String>,
+    has_worked: bool,
+}
+
+/// Whom the node is connected to for a name.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Contact {
+    Nobody,
+    Unconfirmed(NodeId),
+    Confirmed,
 }
 
 pub(super) fn hosts(peers: &[HostPeer], now: Time) -> Vec<Host> {
@@ -32,21 +49,56 @@ pub(super) fn hosts(peers: &[HostPeer], now: Time) -> Vec<Host> {
         peer: peer.clone(),
         addresses: Vec::new(),
         queried: false,
-        unconnected: now,
+        contact: Contact::Nobody,
+        since: now,
+        confirmed: None,
         next: now,
         error: None,
+        has_worked: false,
     };
     peers.iter().map(host).collect()
 }
 
+/// Whether a peer is at an address, or was found there while it was connected from its own side.
+fn is_at(peer: &Peer, address: SocketAddr) -> bool {
+    peer.address == address || peer.listens == Some(address) || peer.given == Some(address)
+}
+
 impl Host {
-    fn is_connected(&self, book: &AddressBook, peers: &Peers) -> bool {
-        let is_there = |address: &SocketAddr| {
-            let node = book.node_at(*address);
-            let mut permanent = peers.ready().filter(|(_, peer)| peer.is_permanent());
-            permanent.any(|(_, peer)| peer.address == *address || peer.listens == Some(*address) || node == Some(peer.id))
-        };
-        self.addresses.iter().any(is_there)
+    fn leads_to(&self, peer: &Peer) -> bool {
+        self.confirmed == Some(peer.id) || self.addresses.iter().any(|address| is_at(peer, *address))
+    }
+
+    fn update_contact(&mut self, peers: &Peers, now: Time) {
+        let mut contact = Contact::Nobody;
+        for (_, peer) in peers.ready().filter(|(_, peer)| peer.is_permanent() && self.leads_to(peer)) {
+            if self.confirmed == Some(peer.id) {
+                contact = Contact::Confirmed;
+            } else if contact == Contact::Nobody {
+                contact = Contact::Unconfirmed(peer.id);
+            }
+        }
+
+        if contact != self.contact {
+            self.contact = contact;
+            self.since = now;
+            self.next = self.next.min(now + HOST_PAUSE.0);
+        }
+    }
+
+    /// A name that has led nowhere for long is resolved less often, and a few lookups are enough to confirm a node.
+    fn pause(&self, now: Time) -> Duration {
+        let time = now.since(self.since);
+        let pause = if self.contact == Contact::Nobody || self.error.is_some() { time / 8 } else { time };
+        pause.clamp(HOST_PAUSE.0, HOST_PAUSE.1)
+    }
+
+    fn failure(&self) -> Option<String> {
+        let error = self.error.as_ref().filter(|_| !self.has_worked)?;
+        Some(format!(
+            "the host name of the peer {} does not resolve: {error}. Check its spelling; the node keeps trying",
+            self.peer
+        ))
     }
 }
 
@@ -75,7 +127,7 @@ impl Discovery {
     }
 
     fn report_host_errors(&self, cx: &mut Context) {
-        let errors: Vec<_> = self.hosts.iter().filter_map(|host| host.error.as_deref()).collect();
+        let errors: Vec<_> = self.hosts.iter().filter_map(Host::failure).collect();
         if errors.is_empty() {
             cx.failures.remove(Failure::NAMES);
         } else {
@@ -92,15 +144,14 @@ impl Discovery {
         }
     }
 
-    /// Resolves the names of the peers that are not connected.
+    /// Resolves the names whose peers are not connected, or not confirmed.
     pub(crate) fn on_hosts_timer(&mut self, cx: &mut Context, peers: &Peers) {
         if self.hosts.is_empty() || cx.stopping {
             return;
         }
         for host in &mut self.hosts {
-            if host.is_connected(&self.book, peers) {
-                (host.unconnected, host.next) = (cx.now, cx.now);
-            } else if !host.queried && host.next <= cx.now {
+            host.update_contact(peers, cx.now);
+            if host.contact != Contact::Confirmed && !host.queried && host.next <= cx.now {
                 host.queried = true;
                 cx.resolve(&host.peer.host);
             }
@@ -115,47 +166,106 @@ impl Discovery {
         name: &str,
         answer: &Result<Vec<IpAddr>, String>,
     ) {
-        let mut any_new = false;
-        for host in self.hosts.iter_mut().filter(|host| host.queried && host.peer.host == name) {
+        let mut left = Vec::new();
+        for position in 0..self.hosts.len() {
+            let host = &mut self.hosts[position];
+            if !host.queried || host.peer.host != name {
+                continue;
+            }
             host.queried = false;
-            // A name that has led nowhere for long is resolved less often.
-            let pause = cx.now.since(host.unconnected) / 8;
-            host.next = cx.now + pause.clamp(HOST_PAUSE.0, HOST_PAUSE.1);
-            let found = match answer {
-                Ok(found) => found,
-                Err(error) => {
-                    let error =
-                        format!("the host name of the peer {} does not resolve: {error}. The node keeps trying", host.peer);
-                    if host.error.replace(error.clone()).is_none() {
-                        cx.warn(error);
-                    }
-                    continue;
-                }
-            };
-            host.error = None;
-            let found: Vec<_> = found.iter().map(|ip| SocketAddr::new(*ip, host.peer.port)).collect();
-            for gone in host.addresses.iter().filter(|address| !found.contains(address)) {
-                self.book.remove_bootstrap(gone);
-                cx.config.pinned.retain(|(pinned, node)| pinned != gone || Some(*node) != host.peer.node);
-            }
-            if let Some(node) = host.peer.node {
-                let new = found.iter().filter(|address| !host.addresses.contains(address));
-                new.for_each(|address| cx.config.pin(*address, node));
-            }
-            // IPv4 goes first, because nodes listen on the IPv4 loopback address by default.
-            let has_ipv4 = found.iter().any(SocketAddr::is_ipv4);
-            // Those that are known are dialed less and less often.
-            for address in found.iter().filter(|address| !host.addresses.contains(address)) {
-                let delay = if has_ipv4 && address.is_ipv6() { HOST_FAMILY_DELAY } else { Duration::ZERO };
-                self.book.add_bootstrap(*address, cx.now + delay);
-            }
-            any_new |= !found.is_empty();
-            host.addresses = found;
+            host.update_contact(peers, cx.now);
+
+            left.extend(match answer {
+                Ok(found) => self.take_addresses(cx, peers, position, found),
+                Err(error) => self.note_failed_lookup(cx, position, error),
+            });
+            let host = &mut self.hosts[position];
+            host.next = cx.now + host.pause(cx.now);
         }
+
+        self.release(cx, peers, &left);
         self.report_host_errors(cx);
         self.note_given_hosts(peers);
-        if any_new {
+        if answer.as_ref().is_ok_and(|found| !found.is_empty()) {
             self.dial_due(cx, peers);
+        }
+    }
+
+    /// Has the addresses that a name leads to dialed. Returns those that it no longer leads to.
+    fn take_addresses(&mut self, cx: &mut Context, peers: &Peers, position: usize, found: &[IpAddr]) -> Vec<SocketAddr> {
+        let host = &mut self.hosts[position];
+        let is_back = host.error.take().is_some();
+        host.has_worked = true;
+
+        let mut found: Vec<SocketAddr> = found.iter().map(|ip| SocketAddr::new(*ip, host.peer.port)).collect();
+        let is_connected = |address: &SocketAddr| peers.ready().any(|(_, peer)| is_at(peer, *address));
+        if let Some(answered) = found.iter().copied().find(is_connected) {
+            // As in `settle_host`.
+            found.retain(|address| address.is_ipv4() == answered.is_ipv4());
+            if let Contact::Unconfirmed(node) = host.contact
+                && peers.ready().any(|(_, peer)| peer.id == node && found.iter().any(|address| is_at(peer, *address)))
+                && cx.now.since(host.since) >= HOST_CONFIRMATION
+            {
+                host.confirmed = Some(node);
+            }
+        }
+
+        let before = std::mem::replace(&mut host.addresses, found.clone());
+        let left: Vec<SocketAddr> = before.iter().copied().filter(|address| !found.contains(address)).collect();
+        if let Some(node) = host.peer.node {
+            cx.config.pinned.retain(|(pinned, id)| *id != node || !left.contains(pinned));
+            for address in found.iter().filter(|address| !before.contains(address)) {
+                cx.config.pin(*address, node);
+            }
+        }
+
+        // IPv4 goes first, because nodes listen on the IPv4 loopback address by default.
+        let has_ipv4 = found.iter().any(SocketAddr::is_ipv4);
+        for address in found {
+            // Those that are known are dialed less and less often.
+            if is_back || !before.contains(&address) {
+                let delay = if has_ipv4 && address.is_ipv6() { HOST_FAMILY_DELAY } else { Duration::ZERO };
+                self.book.add_bootstrap(address, cx.now + delay);
+                self.book.note_name(&address, &host.peer.host);
+            }
+            // The dialer skips the address of a connected node, but that one may have moved.
+            let expected = self.book.node_at(address);
+            if !is_connected(&address) && peers.ready().any(|(_, peer)| Some(peer.id) == expected) {
+                self.book.postpone(&address, cx.now);
+            }
+        }
+        left
+    }
+
+    /// Returns the addresses that turn out to be another node's.
+    fn note_failed_lookup(&mut self, cx: &mut Context, position: usize, error: &str) -> Vec<SocketAddr> {
+        let host = &mut self.hosts[position];
+        // The saved address book tells of earlier runs.
+        host.has_worked |= self.book.has_name(&host.peer.host);
+        let is_news = host.error.replace(error.to_owned()).is_none();
+        if let Some(failure) = host.failure().filter(|_| is_news) {
+            cx.warn(failure);
+        }
+
+        let is_another_node = host.confirmed.is_some() && matches!(host.contact, Contact::Unconfirmed(_));
+        if is_another_node { std::mem::take(&mut host.addresses) } else { Vec::new() }
+    }
+
+    /// Stops dialing addresses that a name has left, unless another name or the user leads there. A node that dials only its given
+    /// peers also drops whoever it has found there by mistake.
+    fn release(&mut self, cx: &mut Context, peers: &mut Peers, left: &[SocketAddr]) {
+        let is_given = |address: &SocketAddr| {
+            cx.config.bootstrap.contains(address) || self.hosts.iter().any(|host| host.addresses.contains(address))
+        };
+        let released: Vec<SocketAddr> = left.iter().copied().filter(|address| !is_given(address)).collect();
+        for address in &released {
+            self.book.remove_bootstrap(address);
+        }
+        if cx.config.dials_only_given {
+            peers.disconnect_all(cx, &DisconnectReason::NotNeighbor, |peer| {
+                let is_named = self.hosts.iter().any(|host| host.leads_to(peer));
+                peer.direction == Direction::Outbound && released.contains(&peer.address) && !is_named
+            });
         }
     }
 

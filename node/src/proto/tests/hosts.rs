@@ -16,6 +16,23 @@ impl TestNode {
         self.handle(Input::Resolved { name: NAME.to_owned(), addresses: Ok(addresses) });
     }
 
+    fn fail_lookup(&mut self) {
+        self.handle(Input::Resolved { name: NAME.to_owned(), addresses: Err("no such name".to_owned()) });
+    }
+
+    /// Answers each lookup with the address of a connected peer, until there are no more. Returns their number.
+    fn confirm(&mut self, address: &str, n: u8) -> usize {
+        let mut lookups = 0;
+        for _ in 0..3 * limits::HOST_CONFIRMATION.as_secs() {
+            self.wait_with_pongs(SECOND, &[n.into()]);
+            if !std::mem::take(&mut self.resolved).is_empty() {
+                self.resolve(&[address]);
+                lookups += 1;
+            }
+        }
+        lookups
+    }
+
     fn take_dialed(&mut self) -> Vec<String> {
         std::mem::take(&mut self.dialed).iter().map(ToString::to_string).collect()
     }
@@ -52,7 +69,8 @@ fn name_is_resolved_again_when_its_peer_is_lost() {
     assert_eq!(std::mem::take(&mut test.resolved), [NAME]);
     test.resolve(&["10.0.0.1"]);
     test.answer_dial(1, "10.0.0.1:9000");
-    test.wait_with_pongs(10 * SECOND, &[1]);
+    assert!(test.confirm("10.0.0.1", 1) <= 10);
+    test.wait_with_pongs(600 * SECOND, &[1]);
     assert_eq!(test.resolved, [""; 0], "the peer is connected");
     test.handle(Input::Disconnected { connection: connection(1), reason: DisconnectReason::ClosedByPeer });
     test.wait(2 * SECOND);
@@ -91,12 +109,9 @@ fn node_that_is_refused_at_an_address_does_not_count_as_given() {
 #[test]
 fn unknown_name_is_a_problem_until_it_resolves() {
     let mut test = with_host(None);
-    let fail = |test: &mut TestNode| {
-        test.handle(Input::Resolved { name: NAME.to_owned(), addresses: Err("no such name".to_owned()) });
-    };
-    fail(&mut test);
+    test.fail_lookup();
     test.wait(2 * SECOND);
-    fail(&mut test);
+    test.fail_lookup();
     let warnings = test.events.iter().filter(|event| matches!(event, Event::Warning { text } if text.contains("peer.test:9000")));
     assert_eq!(warnings.count(), 1);
     assert!(test.node.cx.failures[Failure::NAMES].contains("no such name"));
@@ -104,6 +119,36 @@ fn unknown_name_is_a_problem_until_it_resolves() {
     assert!((1..400).contains(&test.resolved.len()), "{} lookups in ten minutes", test.resolved.len());
     test.resolve(&["10.0.0.1"]);
     assert!(!test.node.cx.failures.contains_key(Failure::NAMES));
+}
+
+#[test]
+fn name_that_has_worked_means_that_its_peer_is_away() {
+    let mut test = with_host(None);
+    test.resolve(&["10.0.0.1"]);
+    test.answer_dial(1, "10.0.0.1:9000");
+    test.handle(Input::Disconnected { connection: connection(1), reason: DisconnectReason::ClosedByPeer });
+    test.take_dialed();
+    test.wait(2 * SECOND);
+    test.fail_lookup();
+
+    assert!(!test.node.cx.failures.contains_key(Failure::NAMES));
+    assert!(!test.events.iter().any(|event| matches!(event, Event::Warning { .. })));
+    assert_eq!(test.take_dialed(), ["10.0.0.1:9000"], "only the name server may be down");
+}
+
+#[test]
+fn node_that_takes_over_the_address_of_a_vanished_name_is_dropped() {
+    let hosts = vec![HostPeer { host: NAME.to_owned(), port: 9_000, node: None }];
+    let mut test = TestNode::new(Config { hosts, discovery: Discovery::FIXED, dials_only_given: true, ..Config::default() });
+    test.resolve(&["10.0.0.1"]);
+    test.answer_dial(1, "10.0.0.1:9000");
+    test.confirm("10.0.0.1", 1);
+    test.handle(Input::Disconnected { connection: connection(1), reason: DisconnectReason::ClosedByPeer });
+
+    test.wait(2 * SECOND);
+    test.answer_dial(2, "10.0.0.1:9000");
+    test.fail_lookup();
+    assert_eq!(test.node.ready_peers(), []);
 }
 
 #[test]

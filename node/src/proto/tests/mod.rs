@@ -25,6 +25,7 @@ mod hostile;
 mod hosts;
 mod local_network;
 mod misbehavior;
+mod moving_hosts;
 mod neighbors;
 mod outbound;
 mod payments;

@@ -163,6 +163,17 @@ impl AddressBook {
         });
     }
 
+    /// Makes a host name the source of an address, which is saved with it.
+    pub(crate) fn note_name(&mut self, address: &SocketAddr, name: &str) {
+        self.update(address, |entry| entry.origin = AddressSource::Seed(name.into()));
+        self.changed = true;
+    }
+
+    /// Whether a host name has led to one of the addresses.
+    pub(crate) fn has_name(&self, name: &str) -> bool {
+        self.entries.values().any(|entry| matches!(&entry.origin, AddressSource::Seed(source) if **source == *name))
+    }
+
     /// The user's peer is no longer at this address. If it ever answered, it stays as any other address.
     pub(crate) fn remove_bootstrap(&mut self, address: &SocketAddr) {
         let address = scope::canonical(*address);
