@@ -109,6 +109,9 @@ fn export(preset: &Preset, target: Target, out: Option<&Path>, force: bool) -> R
     if !omitted.is_empty() {
         write_stderr(format_args!("not part of the files: {}", omitted.join(", ")));
     }
+    if let Some(steps) = out.and_then(|directory| export::next_steps(preset, target, directory)) {
+        write_stderr(format_args!("\n{steps}"));
+    }
     Ok(())
 }
 

@@ -20,6 +20,7 @@ use clap::ValueEnum;
 use rumormill_node::proto::Mining;
 use rumormill_node::store::directory::replace_file;
 use rumormill_scenario::limits::{MAX_NODES, MAX_TRIES};
+use rumormill_scenario::values::shell;
 use rumormill_scenario::{NetworkProfile, Preset, Seal};
 use serde::Serialize;
 use serde_json::json;
@@ -36,6 +37,7 @@ const IMAGE: &str = concat!("rumormill:", env!("CARGO_PKG_VERSION"));
 const PYTHON_IMAGE: &str = concat!("rumormill:", env!("CARGO_PKG_VERSION"), "-python");
 /// The file with the variable that contains the token.
 const TOKEN_FILE: &str = "token.env";
+const COMPOSE_FILE: &str = "compose.yaml";
 /// The user in the image.
 const USER: u32 = 65_532;
 
@@ -76,6 +78,8 @@ struct NodeFile {
     port: u16,
     listen: &'static str,
     peers: Vec<String>,
+    /// Saved addresses may belong to other nodes after a restart.
+    fixed_peers: bool,
     data_dir: &'static str,
     rpc_port: u16,
     rpc_listen: &'static str,
@@ -122,6 +126,32 @@ pub(crate) fn growth_notice(preset: &Preset, target: Target) -> Option<String> {
     }
 }
 
+/// The commands that start the nodes of an export in a directory, and watch them; `None` if the target has no nodes.
+pub(crate) fn next_steps(preset: &Preset, target: Target, directory: &Path) -> Option<String> {
+    let path = |path: &Path| shell::quote(&path.to_string_lossy()).to_string();
+    let watch = format!("env $(cat {}) rumormill watch", path(&directory.join(TOKEN_FILE)));
+    let name = project_name(preset);
+
+    let (title, commands) = match target {
+        Target::Compose => {
+            let last = u32::from(RPC_PORT) + preset.nodes.count.saturating_sub(1);
+            let start = format!("docker compose --file {} up --detach", path(&directory.join(COMPOSE_FILE)));
+            ("Start the nodes, and watch them", vec![start, format!("{watch} 127.0.0.1:{{{RPC_PORT}..{last}}}")])
+        }
+        Target::Kubernetes => {
+            let commands = vec![
+                format!("kubectl apply --filename {}", path(directory)),
+                format!("kubectl rollout status statefulset/{name}"),
+                format!("kubectl port-forward {name}-0 {RPC_PORT} &"),
+                format!("{watch} 127.0.0.1:{RPC_PORT}"),
+            ];
+            ("Put your image into stateful-set.yaml. Then start the nodes, and watch the first one", commands)
+        }
+        Target::Graphml | Target::Csv => return None,
+    };
+    Some(format!("{title}:\n  {}", commands.join("\n  ")))
+}
+
 /// A simulation has slower miners. All of them speed up by the same factor, so that they keep their shares.
 fn real_hash_rate(preset: &Preset, rate: u64) -> u64 {
     let average = preset.nodes.mining.as_ref().map_or(1, |mining| mining.tries_per_second);
@@ -147,6 +177,7 @@ fn node_files(preset: &Preset, host: impl Fn(u32) -> String) -> Result<Vec<Strin
             // All addresses of IPv4 and IPv6.
             listen: "::",
             peers,
+            fixed_peers: !exchange && !kademlia,
             data_dir: "/data",
             rpc_port: RPC_PORT,
             rpc_listen: "::",
@@ -212,9 +243,10 @@ fn compose_files(preset: &Preset) -> Result<BTreeMap<String, String>, ExportErro
     let nodes = 0..preset.nodes.count;
     let services: BTreeMap<_, _> = nodes.clone().map(|node| (name(node), service(node))).collect();
     let volumes: BTreeMap<_, _> = nodes.map(|node| (name(node), json!({}))).collect();
+    // Volumes are named after the project and their keys, so changing either would leave the data of an earlier export behind.
     let project = json!({ "name": project_name(preset), "services": services, "volumes": volumes });
     let configs = (0..).zip(node_files(preset, name)?).map(|(node, text)| (format!("config/{}.toml", name(node)), text));
-    Ok(std::iter::once(("compose.yaml".to_owned(), yaml(&project)?)).chain(configs).collect())
+    Ok(std::iter::once((COMPOSE_FILE.to_owned(), yaml(&project)?)).chain(configs).collect())
 }
 
 /// Writes files to a directory, which is created if necessary. Replaces existing files only with `force`.

@@ -18,6 +18,34 @@ fn every_node_dials_its_neighbors() {
 }
 
 #[test]
+fn only_presets_with_discovery_dial_more_than_their_neighbors() {
+    for (preset, is_fixed) in [("ring-8", true), ("behind-routers", false)] {
+        let config = &exported(preset, Target::Compose)["config/n0.toml"];
+        assert!(config.contains(&format!("fixed_peers = {is_fixed}")), "{config}");
+    }
+}
+
+#[test]
+fn volumes_keep_the_names_that_releases_gave_them() {
+    let compose = &exported("ring-8", Target::Compose)["compose.yaml"];
+    for line in ["name: rumormill-ring-8\n", "n7:/data"] {
+        assert!(compose.contains(line), "{line} in {compose}");
+    }
+
+    let set = &exported("ring-8", Target::Kubernetes)["stateful-set.yaml"];
+    let (_, claims) = set.split_once("volumeClaimTemplates").unwrap();
+    assert!(set.contains("name: rumormill-ring-8\n"), "{set}");
+    assert!(claims.contains("name: data\n"), "{set}");
+}
+
+#[test]
+fn commands_cover_all_nodes_and_quote_the_directory() {
+    let steps = next_steps(&Preset::find("ring-8").unwrap(), Target::Compose, Path::new("my ring")).unwrap();
+    assert!(steps.contains("docker compose --file 'my ring"), "{steps}");
+    assert!(steps.ends_with("token.env') rumormill watch 127.0.0.1:{9080..9087}"), "{steps}");
+}
+
+#[test]
 fn pods_find_each_other_by_stable_names() {
     let files = exported("hello", Target::Kubernetes);
     assert!(files["config.yaml"].contains("rumormill-hello-2.toml"));
