@@ -8,6 +8,7 @@ use crate::lookup::Description;
 use crate::output::guard::Files;
 use crate::output::report::ReportArguments;
 use crate::program::{ProgramArguments, Protocols};
+use crate::rpc::PORT_OFFSET;
 use crate::session::cluster::{self, ClusterSettings};
 use crate::session::display::DisplayArguments;
 use crate::session::rpc::ClusterServer;
@@ -21,6 +22,7 @@ use rumormill_node::proto::ProtocolFactories;
 use rumormill_scenario::preset::{EngineKind, TransportKind};
 use rumormill_scenario::values::shell;
 use rumormill_scenario::{DEFAULT, Preset, Speed, preset_change};
+use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::num::NonZeroUsize;
 use std::path::PathBuf;
 use std::process::ExitCode;
@@ -68,7 +70,7 @@ pub(super) struct ClusterArguments {
     #[arg(long, requires = "seeds")]
     fail_fast: bool,
     /// Find the first seed that fails, remove as many faults as possible, and save the result as a preset (simulation only)
-    #[arg(long, conflicts_with_all = ["record", "junit", "report", "arrivals", "keep", "rpc", "processes", "json"])]
+    #[arg(long, conflicts_with_all = ["record", "junit", "report", "arrivals", "keep", "rpc", "rpc_listen", "processes", "json"])]
     shrink: bool,
     /// Stop after this long, such as 30s or 5m, and exit with 1 if an expectation is missed
     #[arg(long, value_name = "TIME", value_parser = values::duration, allow_hyphen_values = true)]
@@ -82,12 +84,16 @@ pub(super) struct ClusterArguments {
     /// Leave the nodes running if an expectation is missed
     #[arg(long)]
     keep: bool,
-    /// Serve JSON-RPC on this loopback port, or on any free one. A cluster on sockets with a dashboard or --data-dir does so by
+    /// Serve JSON-RPC on this port, or on any free one. A cluster on sockets with a dashboard or --data-dir does so by
     /// default, on --port + 1000 or a free port
     #[arg(long, value_name = "PORT", num_args = 0..=1, default_missing_value = "0", require_equals = true)]
     rpc: Option<u16>,
+    /// Address of the JSON-RPC server, on port 9080 unless --rpc or --port says otherwise. If other machines can reach it, every
+    /// request needs the token [default: 127.0.0.1]
+    #[arg(long, value_name = "ADDR", value_parser = values::listen_address, conflicts_with = "seeds")]
+    rpc_listen: Option<IpAddr>,
     /// Do not serve JSON-RPC
-    #[arg(long, conflicts_with = "rpc")]
+    #[arg(long, conflicts_with_all = ["rpc", "rpc_listen"])]
     no_rpc: bool,
     /// Do not allow faults from the dashboard
     #[arg(long)]
@@ -271,7 +277,15 @@ impl ClusterArguments {
 
     fn server(&self, preset: &Preset) -> Option<ClusterServer> {
         let has_default = preset.engine == EngineKind::Sockets && self.wants_default_server();
-        self.rpc.map(ClusterServer::Requested).or(has_default.then_some(ClusterServer::Default))
+        self.requested_server().map(ClusterServer::Requested).or(has_default.then_some(ClusterServer::Default))
+    }
+
+    /// Others must know the port of a server that is open to them, so it gets the one that a node's would have.
+    fn requested_server(&self) -> Option<SocketAddr> {
+        const FIRST_PORT: u16 = 8080;
+        let Some(ip) = self.rpc_listen else { return self.rpc.map(|port| SocketAddr::from((Ipv4Addr::LOCALHOST, port))) };
+        let usual = self.port.unwrap_or(FIRST_PORT).checked_add(PORT_OFFSET).unwrap_or(0);
+        Some(SocketAddr::new(ip, self.rpc.unwrap_or(usual)))
     }
 
     fn wants_default_server(&self) -> bool {
@@ -282,7 +296,7 @@ impl ClusterArguments {
     /// Whether anybody can see the messages of custom protocols.
     fn shows_messages(&self) -> bool {
         let is_followed = match self.mode() {
-            Mode::Once => self.session().shows_messages() || self.rpc.is_some() || self.wants_default_server(),
+            Mode::Once => self.session().shows_messages() || self.requested_server().is_some() || self.wants_default_server(),
             Mode::Seeds(_) | Mode::Shrink => false,
         };
         is_followed || self.reports.is_page()

@@ -3,6 +3,7 @@
 use crate::error::CliError;
 use crate::output::write_stdout;
 use crate::page;
+use crate::rpc::reachable;
 use crate::session::{signals, start_runtime, thread_count};
 use crate::shutdown::{Reason, Shutdown};
 use rumormill_node::net::bind_tcp;
@@ -48,7 +49,9 @@ pub(super) fn run(arguments: &WebArguments, shutdown: Shutdown) -> Result<ExitCo
     };
     let listener = listener.map_err(failed)?;
     let address = listener.local_addr().map_err(failed)?;
-    write_stdout(&format!("open http://{address} in a browser. Press Ctrl-C to stop the server\n"));
+    // No browser can open the address that stands for all.
+    let elsewhere = if address.ip().is_unspecified() { ", or that port of this machine from another one" } else { "" };
+    write_stdout(&format!("open http://{} in a browser{elsewhere}. Press Ctrl-C to stop the server\n", reachable(address)));
     runtime.spawn(page::serve(listener, site));
     runtime.block_on(shutdown.wait());
     Ok(shutdown.reason().map_or(ExitCode::SUCCESS, Reason::exit_code))

@@ -50,8 +50,8 @@ pub(super) fn public_address(wanted: SocketAddr, node: &Node) -> Option<SocketAd
 /// Why a cluster has a server.
 #[derive(Clone, Copy)]
 pub(crate) enum ClusterServer {
-    /// `--rpc` has asked for one on this port; 0: on any free one.
-    Requested(u16),
+    /// `--rpc` or `--rpc-listen` has asked for one at this address. The port 0 means any free one.
+    Requested(SocketAddr),
     /// It follows the rules of a node's server, and the cluster also runs without it.
     Default,
 }
@@ -59,14 +59,17 @@ pub(crate) enum ClusterServer {
 impl ClusterServer {
     /// Refuses a requested port that is in use, before the run creates its recording.
     pub(crate) fn check_port(self) -> Result<(), CliError> {
-        let Self::Requested(port) = self else { return Ok(()) };
-        bind_tcp(SocketAddr::from((Ipv4Addr::LOCALHOST, port))).map_err(|error| cannot_listen(port, &error))?;
+        let Self::Requested(address) = self else { return Ok(()) };
+        bind_tcp(address).map_err(|error| cannot_listen(address, &error))?;
         Ok(())
     }
 }
 
-fn cannot_listen(port: u16, error: &std::io::Error) -> CliError {
-    CliError::Runtime(format!("--rpc: cannot listen on port {port}: {error}"))
+fn cannot_listen(address: SocketAddr, error: &std::io::Error) -> CliError {
+    CliError::Runtime(match error.kind() {
+        ErrorKind::AddrNotAvailable => format!("--rpc-listen: {} is no address of this machine: {error}", address.ip()),
+        _ => format!("--rpc: cannot listen on port {}: {error}", address.port()),
+    })
 }
 
 /// Starts the server of a cluster, and says where it is. `first_port` is that of its first node, if the user has chosen it.
@@ -80,18 +83,18 @@ pub(crate) fn start_for_cluster(
     let run = context.run.clone();
     let log = |level, text| run.control(start, RunEvent::Log { level, node: None, target: "rpc".to_owned(), text });
     let directory = directory_for(&context, data_directory);
-    let on_loopback = |port, any_port| ListenAddress { address: SocketAddr::from((Ipv4Addr::LOCALHOST, port)), any_port };
 
     let started = match server {
-        ClusterServer::Requested(port) => {
-            let listener = on_loopback(port, false).bind().map_err(|error| cannot_listen(port, &error))?;
+        ClusterServer::Requested(address) => {
+            let listener = ListenAddress { address, any_port: false }.bind().map_err(|error| cannot_listen(address, &error))?;
             let server = RpcServer::start(listener, None, directory, context).map_err(CliError::rpc_files)?;
             write_stderr(format_args!("{}", server.describe()));
             Ok(server)
         }
         ClusterServer::Default => {
             let wanted = first_port.and_then(|port| port.checked_add(PORT_OFFSET)).unwrap_or(0);
-            let listener = on_loopback(wanted, true).bind_for(first_port.unwrap_or(0));
+            let listener = ListenAddress { address: SocketAddr::from((Ipv4Addr::LOCALHOST, wanted)), any_port: true }
+                .bind_for(first_port.unwrap_or(0));
             let server = listener.and_then(|listener| RpcServer::start(listener, None, directory.unrequested(), context));
             server.inspect(|server| server.set_wanted_port(wanted, true))
         }

@@ -27,6 +27,7 @@ use tokio::net::{TcpStream, lookup_host};
 use tokio::time::timeout;
 use tokio_tungstenite::tungstenite::Error;
 use tokio_tungstenite::tungstenite::client::IntoClientRequest;
+use tokio_tungstenite::tungstenite::error::ProtocolError;
 use tokio_tungstenite::tungstenite::handshake::client::Request as Handshake;
 
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(3);
@@ -83,6 +84,11 @@ pub(crate) enum ConnectError {
     Refused,
     #[error("{0}")]
     Other(String),
+    /// A container engine accepts the connection on a published port, before it finds that nothing listens inside.
+    #[error(
+        "the connection was reset. If a container publishes this port, start the node or cluster in it with --rpc-listen 0.0.0.0"
+    )]
+    Reset,
     #[error(
         "no RPC server was found there. A node has none while it starts, or if it was started with --no-rpc. Other machines reach it \
          only if it was started with --rpc-listen"
@@ -181,6 +187,8 @@ pub(crate) async fn greet(endpoint: Endpoint) -> Result<Greeting, ConnectError> 
             let refusal = ConnectError::Token { given: endpoint.token.is_some() };
             Ok(Greeting { directories: directories(answer.headers()), client: Err(refusal) })
         }
+        Err(Error::Io(error)) => Err(error.into()),
+        Err(Error::Protocol(ProtocolError::HandshakeIncomplete)) => Err(ConnectError::Reset),
         Err(error) => Err(ConnectError::Other(error.to_string())),
     }
 }
@@ -210,7 +218,11 @@ fn directories(headers: &HeaderMap) -> Option<Vec<Fingerprint>> {
 
 impl From<io::Error> for ConnectError {
     fn from(error: io::Error) -> Self {
-        if error.kind() == io::ErrorKind::ConnectionRefused { Self::Refused } else { Self::Other(error.to_string()) }
+        match error.kind() {
+            io::ErrorKind::ConnectionRefused => Self::Refused,
+            io::ErrorKind::ConnectionReset | io::ErrorKind::BrokenPipe => Self::Reset,
+            _ => Self::Other(error.to_string()),
+        }
     }
 }
 
