@@ -1,11 +1,15 @@
 //! What `rumormill status` says about nodes and clusters that don't run, or are frozen.
 
 use crate::error::CliError;
+use crate::lookup::journal::{self, Ending};
 use crate::lookup::roster::Stopped;
 use crate::lookup::{self, Description, Query};
 use crate::output::{align, time_zone, write_stdout};
 use crate::rpc::client::ClientError;
 use crate::session::log;
+use rumormill_node::proto::Time;
+use rumormill_node::store::identity;
+use rumormill_node::store::limits::KEY_FILE;
 use rumormill_node::util::sanitize;
 use rumormill_scenario::state::Happening;
 use rumormill_scenario::values::format;
@@ -21,7 +25,7 @@ const LOG_LINES: usize = 10;
 /// A running node leaves a sign of life every second.
 const FROZEN: Duration = Duration::from_secs(2);
 
-/// Reports on a node that couldn't be reached, if it is one of the user's and has ended. Otherwise returns the error.
+/// Reports on a node that couldn't be reached, if it has ended and is one of the user's or is named by its directory. Otherwise returns the error.
 pub(super) fn explain(error: ClientError, node: Option<&str>, is_json: bool) -> Result<ExitCode, CliError> {
     if let Some(cluster) = node.and_then(Query::cluster) {
         if !lookup::is_in_use(&cluster.directory) {
@@ -48,6 +52,13 @@ pub(super) fn explain(error: ClientError, node: Option<&str>, is_json: bool) -> 
         write_stdout(&if is_json { format!("{:#}\n", to_json(&stopped)) } else { describe(&stopped) });
         return Ok(ExitCode::FAILURE);
     }
+    if let (ClientError::Unreachable { is_refused: true, .. } | ClientError::NotANode { .. }, Some(node)) = (&error, node)
+        && !matches!(Query::node(node), Query::Address(_))
+        && let Some(report) = unlisted(Path::new(node), is_json)?
+    {
+        write_stdout(&report);
+        return Ok(ExitCode::FAILURE);
+    }
     if node.is_some() || crashed.is_empty() {
         return Err(error.into());
     }
@@ -69,6 +80,39 @@ fn silence(node: &str) -> Option<String> {
 
     let time = time_zone::LOCAL.date_and_time(last.at, now);
     Some(format!("Its process exists, but has given no sign of life since {time}, {} ago", format::duration(age)))
+}
+
+/// What its directory tells about a node that isn't on the user's roster, such as a service. Only the roster has a name and an address.
+fn unlisted(directory: &Path, is_json: bool) -> Result<Option<String>, CliError> {
+    if journal::is_forbidden(directory) {
+        let text = format!("you lack the permission to read {}. Ask as its owner, or with sudo", directory.display());
+        return Err(CliError::Runtime(sanitize(&text)));
+    }
+    let Some(Ending { at, reason, is_clean }) = Ending::in_directory(directory) else { return Ok(None) };
+    let id = identity::load(&directory.join(KEY_FILE)).ok().flatten().map(|keys| keys.node_id());
+    let absolute = std::path::absolute(directory).unwrap_or_else(|_| directory.to_owned());
+
+    if is_json {
+        let status = json!({
+            "name": null,
+            "id": id,
+            "address": null,
+            "state": "down",
+            "healthy": false,
+            "health": reason,
+            "stopped_at": at.as_millis(),
+            "stopped_cleanly": is_clean,
+            "directory": absolute.to_string_lossy(),
+        });
+        return Ok(Some(format!("{status:#}\n")));
+    }
+
+    let state = if is_clean { "" } else { "down: " };
+    let mut lines = vec![format!("{} · {state}{}", directory.display(), dated(&reason, at)), String::new()];
+    lines.extend(id.map(|id| format!("id         {id}")));
+    lines.push(format!("directory  {}", absolute.display()));
+    lines.extend(last_log_lines(directory));
+    Ok(Some(lines.iter().map(|line| sanitize(line) + "\n").collect()))
 }
 
 /// What a cluster will resume with.
@@ -130,10 +174,23 @@ pub(super) fn table(nodes: &[Stopped]) -> String {
 }
 
 /// `crashed or was killed at 14:32:07, 3m 02s ago`
-fn ending(node: &Stopped) -> String {
+fn dated(reason: &str, at: Time) -> String {
     let now = system_time();
-    let time = time_zone::LOCAL.date_and_time(node.at, now);
-    format!("{} at {time}, {} ago", node.reason, format::duration(now.since(node.at)))
+    format!("{reason} at {}, {} ago", time_zone::LOCAL.date_and_time(at, now), format::duration(now.since(at)))
+}
+
+fn ending(node: &Stopped) -> String {
+    dated(&node.reason, node.at)
+}
+
+/// With a gap and a title before them, if there are any.
+fn last_log_lines(directory: &Path) -> Vec<String> {
+    let log = log::last_lines(directory);
+    let mut lines = if log.is_empty() { Vec::new() } else { vec![String::new(), "last log lines".to_owned()] };
+    for (at, _, text) in &log[log.len().saturating_sub(LOG_LINES)..] {
+        lines.push(format!("  {}  {text}", time_zone::LOCAL.date_and_time(*at, system_time())));
+    }
+    lines
 }
 
 fn describe(node: &Stopped) -> String {
@@ -147,13 +204,7 @@ fn describe(node: &Stopped) -> String {
         format!("directory  {}", entry.directory.display()),
     ];
 
-    let log = log::last_lines(&entry.directory);
-    if !log.is_empty() {
-        lines.extend([String::new(), "last log lines".to_owned()]);
-    }
-    for (at, _, text) in &log[log.len().saturating_sub(LOG_LINES)..] {
-        lines.push(format!("  {}  {text}", time_zone::LOCAL.date_and_time(*at, system_time())));
-    }
+    lines.extend(last_log_lines(&entry.directory));
     if !is_clean {
         let dismiss = shell::join(&["rumormill", "status", &entry.source(), "--dismiss"]);
         lines.extend([String::new(), format!("Start it again, or hide it with `{dismiss}`.")]);

@@ -116,6 +116,33 @@ impl JournalFiles {
     }
 }
 
+/// How the last run of a node has ended.
+pub(crate) struct Ending {
+    pub at: Time,
+    /// `crashed or was killed`
+    pub reason: String,
+    pub is_clean: bool,
+}
+
+impl Ending {
+    /// Reads it from a data directory, whoever has run the node. `None` while its process exists, and without a journal.
+    pub(crate) fn in_directory(directory: &Path) -> Option<Self> {
+        Self::of(&inspect(directory))
+    }
+
+    pub(super) fn of(journal: &[Incident]) -> Option<Self> {
+        let is_about_run =
+            |what: &Happening| what.ending().is_some() || matches!(what, Happening::Started | Happening::Silent { .. });
+        let end = journal.iter().rfind(|incident| is_about_run(&incident.what))?;
+        Some(Self { at: end.at, reason: end.what.ending()?, is_clean: end.what == Happening::Stopped })
+    }
+}
+
+/// Whether the user lacks the permission to read the journal in a directory, or to enter that directory.
+pub(crate) fn is_forbidden(directory: &Path) -> bool {
+    File::open(directory.join(JOURNAL_FILE)).is_err_and(|error| error.kind() == ErrorKind::PermissionDenied)
+}
+
 /// The journal of a node that doesn't answer. It ends with a silence if the node's process still exists, and otherwise with the end
 /// of its last run. Nothing in the directory changes.
 pub(super) fn inspect(directory: &Path) -> Vec<Incident> {

@@ -2,6 +2,7 @@
 //!
 //! A node adds a small JSON file when it starts. What became of it is in its own journal.
 
+use super::journal::Ending;
 use super::query::local_name;
 use super::{Query, find, journal};
 use crate::rpc::NodeIdentity;
@@ -10,7 +11,7 @@ use rumormill_node::proto::Time;
 use rumormill_node::shared_sort::SharedSort;
 use rumormill_node::store::directory::{create_private, default_paths, replace_file};
 use rumormill_node::store::text_file::read_text;
-use rumormill_scenario::state::{Happening, Incident, RunInfo, default_name};
+use rumormill_scenario::state::{Incident, RunInfo, default_name};
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 use std::net::SocketAddr;
@@ -104,11 +105,8 @@ impl Entry {
     /// How its last run has ended, if its journal says so.
     pub(super) fn stopped(&self) -> Option<Stopped> {
         let journal = self.journal();
-        let is_about_run =
-            |what: &Happening| what.ending().is_some() || matches!(what, Happening::Started | Happening::Silent { .. });
-        let end = journal.iter().rfind(|incident| is_about_run(&incident.what))?.clone();
-        let reason = end.what.ending()?;
-        Some(Stopped { entry: self.clone(), journal, at: end.at, reason, is_clean: end.what == Happening::Stopped })
+        let Ending { at, reason, is_clean } = Ending::of(&journal)?;
+        Some(Stopped { entry: self.clone(), journal, at, reason, is_clean })
     }
 }
 

@@ -1,6 +1,7 @@
 //! Follows nodes through their RPC servers.
 
 use super::NodeCommands;
+use crate::lookup::journal::Ending;
 use crate::lookup::{self, Query, roster};
 use crate::rpc::client::{Client, ClientError, Subscription};
 use crate::session::log;
@@ -126,6 +127,11 @@ impl Watched {
         match error {
             ClientError::Unreachable { is_refused: true, .. } | ClientError::NotANode { .. } if self.was_local => {
                 Outage::Stopped("its process has ended".to_owned())
+            }
+            ClientError::Unreachable { is_refused: true, .. } | ClientError::NotANode { .. }
+                if let Some(ending) = Ending::in_directory(Path::new(&self.source.to_string())) =>
+            {
+                Outage::Stopped(ending.reason)
             }
             ClientError::Unreachable { is_refused: true, reason, .. } => Outage::Stopped(reason),
             ClientError::NotANode { .. } => Outage::Stopped("no node runs in this directory".to_owned()),

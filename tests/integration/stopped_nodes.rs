@@ -173,3 +173,51 @@ fn watch_shows_networks_separately() {
     terminal.press("q");
     assert!(terminal.end().success());
 }
+
+#[test]
+fn directory_explains_the_node_of_another_user() {
+    let service = tempfile::tempdir().unwrap();
+    let operator = tempfile::tempdir().unwrap();
+    let directory = service.path().join("ann.data");
+    let ask = format!("status {}", directory.display());
+
+    let ann = node(service.path(), "ann", "");
+    let id = status(service.path(), "ann")["id"].clone();
+    drop(ann);
+    let (code, output, errors) = run_in(operator.path(), &ask);
+    assert_eq!(code, Some(1), "{errors}");
+    assert!(output.contains("down: crashed or was killed at "), "{output}{errors}");
+
+    stop(node(service.path(), "ann", ""));
+    let ended = status(operator.path(), directory.to_str().unwrap());
+    assert_eq!(ended["stopped_cleanly"], true);
+    assert_eq!(ended["id"], id);
+}
+
+#[test]
+fn directory_that_cannot_be_read_is_not_mistaken_for_no_node() {
+    use std::os::unix::fs::PermissionsExt;
+    let home = tempfile::tempdir().unwrap();
+    let directory = home.path().join("private");
+    std::fs::create_dir(&directory).unwrap();
+    std::fs::set_permissions(&directory, std::fs::Permissions::from_mode(0o000)).unwrap();
+    let is_enforced = std::fs::read_dir(&directory).is_err();
+
+    let (_, _, errors) = run_in(home.path(), "status ./private");
+    std::fs::set_permissions(&directory, std::fs::Permissions::from_mode(0o700)).unwrap();
+    // Root can read it anyway.
+    let expected = if is_enforced { "you lack the permission to read ./private" } else { "is not a node" };
+    assert!(errors.contains(expected), "{errors}");
+}
+
+#[test]
+fn published_port_that_resets_the_connection_suggests_rpc_listen() {
+    let home = tempfile::tempdir().unwrap();
+    let listener = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
+    let address = listener.local_addr().unwrap();
+    let engine = std::thread::spawn(move || drop(listener.accept()));
+
+    let (_, _, errors) = run_in(home.path(), &format!("status http://{address}"));
+    assert!(errors.contains("with --rpc-listen 0.0.0.0"), "{errors}");
+    engine.join().unwrap();
+}
