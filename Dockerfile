@@ -19,6 +19,9 @@ ARG NATIVE=linux
 FROM --platform=${BUILDPLATFORM:-$NATIVE} docker.io/library/rust:1.95-slim-bookworm AS build
 RUN apt-get update -qq && apt-get install -y -qq --no-install-recommends git make musl python3
 WORKDIR /source
+# In a layer of its own, a change to the source doesn't compile it again.
+COPY scripts/license-tool scripts/
+RUN bash scripts/license-tool
 COPY . .
 ARG PROCESSOR
 ARG TARGETARCH
@@ -34,6 +37,7 @@ FROM --platform=${PROCESSOR:+linux/}${PROCESSOR:-${TARGETPLATFORM:-$NATIVE}} ${B
 ARG PROCESSOR
 ARG TARGETARCH
 COPY --from=build /source/dist/image/rumormill-${PROCESSOR:-${TARGETARCH:-native}} /rumormill
+COPY --from=build /source/dist/bin /usr/local/bin
 COPY --from=build /source/dist/web /web
 COPY --from=build /source/dist/licenses /licenses
 COPY --from=build --chown=65532:65532 /source/dist/data /data
@@ -43,5 +47,7 @@ WORKDIR /data
 # Wallets and the list of running nodes are kept in the home directory. Loopback can't be reached from outside a container, so the
 # peer port is open on all addresses. RPC keeps its default.
 ENV HOME=/data RUMORMILL_DATA_DIR=/data RUMORMILL_LISTEN=::
+# Docker passes on neither from the user's terminal, and without them the dashboard is in ASCII and 16 colors.
+ENV LANG=C.UTF-8 TERM=xterm-256color
 EXPOSE 8080 9080
 ENTRYPOINT ["/rumormill"]

@@ -36,6 +36,8 @@ check_legacy_rules() {
 stub() { printf '#!/bin/sh\n%s\n' "$2" >"$1" && chmod +x "$1"; }
 
 check_legacy_rules "$root/Dockerfile"
+sed '/^COPY \. \.$/q' "$root/Dockerfile" | grep -qx 'RUN bash scripts/license-tool' \
+    || fail "each change to the source would compile the license tool again"
 rust_image=$(sed -nE 's/^FROM .* ([^ ]+) AS build$/\1/p' "$root/Dockerfile")
 rust_version=$(sed -nE 's/^rust-version = "(.*)"/\1/p' "$root/Cargo.toml")
 [[ $rust_image == */rust:"$rust_version"-* ]] || fail "the Dockerfile does not build with Rust $rust_version"
@@ -43,7 +45,7 @@ rust_version=$(sed -nE 's/^rust-version = "(.*)"/\1/p' "$root/Cargo.toml")
 # Git for Windows converts line endings by default, and bash refuses CRLF.
 checkout=$work/checkout
 git -C "$root" ls-files -z >"$work/tracked" || skip "this is not a git checkout"
-! git -C "$root" check-attr eol -- Dockerfile .dockerignore .ci/install scripts/{dist,licenses,web,wheel} | grep -v ': lf$' \
+! git -C "$root" check-attr eol -- Dockerfile .dockerignore .ci/install scripts/{dist,license-tool,licenses,web,wheel} | grep -v ': lf$' \
     || fail "these files get CRLF on Windows"
 
 # A checkout with one commit, and with what earlier builds leave behind.
@@ -106,6 +108,8 @@ check_image() {
     printed=$(sh "$files/rumormill")
     [ "$printed" = "$processor $commit" ] || fail "the image for $* has the binary for $printed"
     [ "$label" = "${architectures[$processor]}" ] || fail "the image for $* is labeled $label"
+    [ "$(readlink "$files/usr/local/bin/rumormill")" = /rumormill ] || fail "the image for $* has no rumormill on its PATH"
+    [[ $(describe_image) == *'LANG=C.UTF-8 TERM=xterm-256color'* ]] || fail "the image for $* draws its dashboard in ASCII"
     [ -z "$(find "$files"/{rumormill,web,licenses} ! -perm -o=r)" ] || fail "the user cannot read the image for $*"
 }
 

@@ -45,6 +45,7 @@ build --tag rumormill
 container=$(buildah "${storage[@]}" from rumormill)
 inside=(buildah "${storage[@]}" run "$container" /rumormill)
 program=$root/dist/rumormill-linux-$(uname -m)
+buildah "${storage[@]}" run "$container" rumormill --version >/dev/null || fail "the program is not on the image's PATH"
 version=$("${inside[@]}" --version) || fail "the program in the image does not start"
 
 files=$(buildah "${storage[@]}" mount "$container")
