@@ -4,6 +4,7 @@
 source "$(dirname "${BASH_SOURCE[0]}")/common.sh"
 need ip iproute2
 need curl curl
+need jq jq
 [ "$(id -u)" -eq 0 ] || skip "network namespaces need root"
 rumormill=$(program)
 prefix="rmdev$$"
@@ -37,10 +38,11 @@ until_ok with_token rpc chain_tip --node $server
 with_token wallet --plain >/dev/null || fail "no wallet can be created"
 until_ok with_token faucet 5 --wait --node $server
 [ "$(with_token balance --node $server)" != 0.00 ] || fail "the faucet has paid nothing"
-with_token pay n1 1 --wait --node $server >"$work/pay.log" 2>&1 || fail "a payment with the token fails: $(cat "$work/pay.log")"
+recipient=$(with_token rpc node_status node=n1 --node $server | jq --raw-output .id)
+with_token pay "$recipient" 1 --wait --node $server >"$work/pay.log" 2>&1 || fail "a payment with the token fails: $(cat "$work/pay.log")"
 echo "a payment with the token succeeds"
 
-if outside "$rumormill" pay n1 1 --node $server >"$work/refused.log" 2>&1; then fail "a payment without the token succeeds"; fi
+if outside "$rumormill" pay "$recipient" 1 --node $server >"$work/refused.log" 2>&1; then fail "a payment without the token succeeds"; fi
 grep -q 'needs a token' "$work/refused.log" || fail "the refusal doesn't mention the token: $(cat "$work/refused.log")"
 status=$(outside curl --silent --noproxy '*' --output /dev/null --write-out '%{http_code}' --json '{}' "http://$server")
 [ "$status" = 401 ] || fail "a request without the token gets the status $status"

@@ -165,8 +165,8 @@ pub const HOST_CHECK: Duration = Duration::from_secs(1);
 /// Shortest and longest pause before the name of a peer that is not connected is resolved again. In between it is an eighth of the
 /// time without a connection.
 pub const HOST_PAUSE: (Duration, Duration) = (Duration::from_secs(1), Duration::from_secs(60));
-/// For how long a name must keep leading to a new node before it is no longer resolved. Name servers cache the old address of a
-/// container for about 30 seconds.
+/// For how long a name is still resolved after its peer has connected. Name servers cache the old address of a container for about
+/// 30 seconds.
 pub(crate) const HOST_CONFIRMATION: Duration = Duration::from_secs(60);
 /// How much later the IPv6 addresses of a name are dialed than the IPv4 addresses (RFC 8305, section 5).
 pub const HOST_FAMILY_DELAY: Duration = Duration::from_millis(250);

@@ -3,8 +3,8 @@
 //! A name leads to whoever has it now. In containers, the name of a stopped peer vanishes, and another node may get its address. So:
 //!
 //! - A name is resolved again whenever its peer isn't connected, and all of its addresses are dialed.
-//! - A node that is new at those addresses may just have taken one over. Further lookups *confirm* it, if the name still leads there after
-//!   [`HOST_CONFIRMATION`]. From then on, that node counts as the named one, wherever it connects from.
+//! - A node at those addresses may just have taken one over, and a peer that dials in may have left them. So the lookups go on until the
+//!   same node has been connected for [`HOST_CONFIRMATION`]. That *confirms* it: it counts as the named one, wherever it connects from.
 //! - A failed lookup is a failure only if the name has never worked. Otherwise its peer is away.
 
 use super::Discovery;
@@ -24,7 +24,10 @@ pub(super) struct Host {
     addresses: Vec<SocketAddr>,
     /// Whether an answer is expected.
     queried: bool,
-    contact: Contact,
+    /// Those that the name has left, while a dial or a connection may still lead to another node there.
+    left: Vec<SocketAddr>,
+    /// Whom the node is connected to for this name.
+    contact: Option<NodeId>,
     /// When the contact last changed.
     since: Time,
     /// The node that lookups have last confirmed.
@@ -36,20 +39,13 @@ pub(super) struct Host {
     has_worked: bool,
 }
 
-/// Whom the node is connected to for a name.
-#[derive(Clone, Copy, PartialEq, Eq)]
-enum Contact {
-    Nobody,
-    Unconfirmed(NodeId),
-    Confirmed,
-}
-
 pub(super) fn hosts(peers: &[HostPeer], now: Time) -> Vec<Host> {
     let host = |peer: &HostPeer| Host {
         peer: peer.clone(),
         addresses: Vec::new(),
         queried: false,
-        contact: Contact::Nobody,
+        left: Vec::new(),
+        contact: None,
         since: now,
         confirmed: None,
         next: now,
@@ -70,15 +66,8 @@ impl Host {
     }
 
     fn update_contact(&mut self, peers: &Peers, now: Time) {
-        let mut contact = Contact::Nobody;
-        for (_, peer) in peers.ready().filter(|(_, peer)| peer.is_permanent() && self.leads_to(peer)) {
-            if self.confirmed == Some(peer.id) {
-                contact = Contact::Confirmed;
-            } else if contact == Contact::Nobody {
-                contact = Contact::Unconfirmed(peer.id);
-            }
-        }
-
+        let named = peers.ready().filter(|(_, peer)| peer.is_permanent() && self.leads_to(peer));
+        let contact = named.map(|(_, peer)| peer.id).min_by_key(|node| Some(*node) != self.confirmed);
         if contact != self.contact {
             self.contact = contact;
             self.since = now;
@@ -86,10 +75,18 @@ impl Host {
         }
     }
 
+    fn has_lasting_contact(&self, now: Time) -> bool {
+        self.contact.is_some() && now.since(self.since) >= HOST_CONFIRMATION
+    }
+
+    fn needs_lookups(&self, now: Time) -> bool {
+        !self.has_lasting_contact(now) || self.contact != self.confirmed || self.error.is_some()
+    }
+
     /// A name that has led nowhere for long is resolved less often, and a few lookups are enough to confirm a node.
     fn pause(&self, now: Time) -> Duration {
         let time = now.since(self.since);
-        let pause = if self.contact == Contact::Nobody || self.error.is_some() { time / 8 } else { time };
+        let pause = if self.contact.is_none() || self.error.is_some() { time / 8 } else { time };
         pause.clamp(HOST_PAUSE.0, HOST_PAUSE.1)
     }
 
@@ -144,14 +141,14 @@ impl Discovery {
         }
     }
 
-    /// Resolves the names whose peers are not connected, or not confirmed.
+    /// Resolves the names whose peers are not connected, or have not been for long.
     pub(crate) fn on_hosts_timer(&mut self, cx: &mut Context, peers: &Peers) {
         if self.hosts.is_empty() || cx.stopping {
             return;
         }
         for host in &mut self.hosts {
             host.update_contact(peers, cx.now);
-            if host.contact != Contact::Confirmed && !host.queried && host.next <= cx.now {
+            if host.needs_lookups(cx.now) && !host.queried && host.next <= cx.now {
                 host.queried = true;
                 cx.resolve(&host.peer.host);
             }
@@ -175,11 +172,14 @@ impl Discovery {
             host.queried = false;
             host.update_contact(peers, cx.now);
 
-            left.extend(match answer {
+            let newly_left = match answer {
                 Ok(found) => self.take_addresses(cx, peers, position, found),
-                Err(error) => self.note_failed_lookup(cx, position, error),
-            });
+                Err(error) => self.note_failed_lookup(cx, peers, position, error),
+            };
             let host = &mut self.hosts[position];
+            host.left.retain(|address| self.book.is_busy(address) && !newly_left.contains(address));
+            host.left.extend(newly_left);
+            left.extend(&host.left);
             host.next = cx.now + host.pause(cx.now);
         }
 
@@ -202,12 +202,10 @@ impl Discovery {
         if let Some(answered) = found.iter().copied().find(is_connected) {
             // As in `settle_host`.
             found.retain(|address| address.is_ipv4() == answered.is_ipv4());
-            if let Contact::Unconfirmed(node) = host.contact
-                && peers.ready().any(|(_, peer)| peer.id == node && found.iter().any(|address| is_at(peer, *address)))
-                && cx.now.since(host.since) >= HOST_CONFIRMATION
-            {
-                host.confirmed = Some(node);
-            }
+        }
+        let is_found = |peer: &Peer| Some(peer.id) == host.contact && found.iter().any(|address| is_at(peer, *address));
+        if host.has_lasting_contact(cx.now) && peers.ready().any(|(_, peer)| is_found(peer)) {
+            host.confirmed = host.contact;
         }
 
         let before = std::mem::replace(&mut host.addresses, found.clone());
@@ -238,7 +236,7 @@ impl Discovery {
     }
 
     /// Returns the addresses that turn out to be another node's.
-    fn note_failed_lookup(&mut self, cx: &mut Context, position: usize, error: &str) -> Vec<SocketAddr> {
+    fn note_failed_lookup(&mut self, cx: &mut Context, peers: &Peers, position: usize, error: &str) -> Vec<SocketAddr> {
         let host = &mut self.hosts[position];
         // The saved address book tells of earlier runs.
         host.has_worked |= self.book.has_name(&host.peer.host);
@@ -247,8 +245,9 @@ impl Discovery {
             cx.warn(failure);
         }
 
-        let is_another_node = host.confirmed.is_some() && matches!(host.contact, Contact::Unconfirmed(_));
-        if is_another_node { std::mem::take(&mut host.addresses) } else { Vec::new() }
+        let Some(confirmed) = host.confirmed else { return Vec::new() };
+        let is_taken = |address: &mut SocketAddr| peers.ready().any(|(_, peer)| peer.id != confirmed && is_at(peer, *address));
+        host.addresses.extract_if(.., is_taken).collect()
     }
 
     /// Stops dialing addresses that a name has left, unless another name or the user leads there. A node that dials only its given
