@@ -1,5 +1,6 @@
 //! What has happened apart from traffic: peers that joined and left, bans, reorgs and faults.
 
+use super::problems::with_parts;
 use crate::canvas::layout::{self, Size};
 use crate::canvas::line_writer::wrap;
 use crate::input::outcome::Outcome;
@@ -165,7 +166,7 @@ impl Events {
             end = position + 1;
             let Row { event, parts, is_part } = events[position];
             let indent = if is_part { INDENT } else { 0 };
-            let whole = if parts.is_empty() { event.text.clone() } else { format!("{} (+{})", event.text, parts.len()) };
+            let whole = if parts.is_empty() { event.text.clone() } else { with_parts(&event.text, parts.len()) };
             let first = wrap(&whole, columns.saturating_sub(indent))[0];
             let second = whole.trim()[first.len()..].trim_start();
             let is_wrapped = !second.is_empty() && spare_rows > 0 && rest.height > 1;

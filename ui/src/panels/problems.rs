@@ -9,6 +9,7 @@ use crate::widgets::list::{self, Cursor, Scroll};
 use ratatui::layout::Rect;
 use rumormill_scenario::state::diagnosis::ProblemGroup;
 use rumormill_scenario::state::model::{Problem, ProblemKind, Subject};
+use rumormill_scenario::values::format;
 
 /// Columns of a problem's symbol and the gaps around its text.
 const MARGINS: usize = 4;
@@ -42,10 +43,15 @@ impl Row<'_> {
     fn text(self) -> String {
         let text = self.problem.text_with_keys();
         match self.parts {
-            Some(parts @ 1..) => format!("{text} (+{parts})"),
+            Some(parts @ 1..) => with_parts(&text, parts),
             _ => text,
         }
     }
+}
+
+/// Marks a problem or an event that stands for several.
+pub(super) fn with_parts(text: &str, parts: usize) -> String {
+    format!("{text} ({})", format::plural(parts as u64, "part", "parts"))
 }
 
 /// The node that the keys of a problem must be applied to.

@@ -196,7 +196,9 @@ impl Grouping<'_> {
         let mut parts = ends;
         parts.extend(self.take(&mut |loose| {
             let is_meanwhile = ended_at <= loose.at() + SAME_MOMENT && started_at.is_none_or(|at| loose.at() <= at + SAME_MOMENT);
-            matches!(loose.what(), Happening::Left { .. }) && loose.involves(node) && is_meanwhile
+            // A watcher can't tell a dead node from a silent one at first.
+            let is_effect = matches!(loose.what(), Happening::Left { .. } | Happening::Silent { time: None });
+            is_effect && loose.involves(node) && is_meanwhile
         }));
 
         match (start, away) {

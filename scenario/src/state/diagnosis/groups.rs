@@ -54,6 +54,10 @@ impl ProblemGroup {
         Self::new(headline, Problem { kind, severity, text, keys: keys.to_owned(), subject })
     }
 
+    pub(super) fn is_duplicate_key(&self) -> bool {
+        matches!(&self.problem.kind, ProblemKind::Warned(text) if text == DUPLICATE_KEY)
+    }
+
     fn with_parts(mut self, parts: Vec<Problem>) -> Self {
         self.problem.severity = parts.iter().map(|part| part.severity).fold(self.problem.severity, Severity::max);
         self.parts = parts;

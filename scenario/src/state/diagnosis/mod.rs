@@ -236,17 +236,16 @@ fn bans(snapshot: &Snapshot, problems: &mut Vec<Symptom>) {
     }
     for (id, banned_by) in bans {
         let (node, ban) = banned_by[0];
+        // A node knows no name for a peer that it has never met.
+        let name = snapshot.nodes.iter().find(|other| other.id == id).map_or(&ban.name, |banned| &banned.name);
         let more = if banned_by.len() > 1 { format!(" and {} more", banned_by.len() - 1) } else { String::new() };
         let left = isolation::time_left(snapshot, ban);
         let unban = if snapshot.controls.faults { ", and n to end one" } else { "" };
-        let text = format!("{} banned by {}{more} for another {left}: {}", ban.name, node.name, ban.reason);
+        let text = format!("{name} banned by {}{more} for another {left}: {}", node.name, ban.reason);
         let keys = in_peers(&format!("the bans{unban}"));
         let severity = if banned_by.iter().all(|(_, ban)| ban.is_by_user) { Severity::Notice } else { Severity::Warning };
         report_with_keys(problems, ProblemKind::Banned(id.to_owned()), severity, Subject::Node(node.index), text, &keys)
-            .headline(
-                format!("{} is banned ({}) by {}{more}", ban.name, ban.reason, node.name),
-                &format!("The ban ends in {left}"),
-            );
+            .headline(format!("{name} is banned ({}) by {}{more}", ban.reason, node.name), &format!("The ban ends in {left}"));
     }
 }
 

@@ -61,7 +61,7 @@ impl Sides {
             }
             ([], Some(bans)) => {
                 let cause = format!("bans split the network: {} banned by ", plural(bans.banned, "node is", "nodes are"));
-                let advice = format!("Lift them in the Peers view of those nodes, or wait {}", bans.shortest);
+                let advice = format!("Lift them in the Peers view, or wait {}", bans.shortest);
                 (Headline::new(ending_with_names(&cause, &bans.by), &advice), "")
             }
             ([], None) => {

@@ -47,6 +47,7 @@ pub(super) struct Finding {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Topic {
     Nodes(Condition),
+    DuplicateKey,
     Split,
     Fork,
     Links,
@@ -58,6 +59,7 @@ impl Topic {
     fn rank(self) -> (Condition, u8) {
         match self {
             Self::Nodes(condition) => (condition, 0),
+            Self::DuplicateKey => (Condition::Down, 1),
             Self::Split => (Condition::NoAnswer, 1),
             Self::Links => (Condition::Stuck, 1),
             Self::Fork => (Condition::Stuck, 2),
@@ -72,6 +74,7 @@ pub(super) fn findings(snapshot: &Snapshot, assessment: &Assessment, problems: &
     for (condition, count) in assessment.counts() {
         findings.extend(of_nodes(snapshot, assessment, condition, count));
     }
+    findings.extend(of_duplicate_key(assessment));
     findings.extend(of_split(snapshot));
     findings.extend(of_fork(snapshot, problems));
     findings.extend(of_links(snapshot, assessment));
@@ -102,6 +105,12 @@ fn of_nodes(snapshot: &Snapshot, assessment: &Assessment, condition: Condition, 
         _ => format!("{} nodes {several} {}", exact(count), condition.word()),
     };
     Some(Finding { topic: Topic::Nodes(condition), severity: condition.severity()?, sentence, brief: condition.counted(count) })
+}
+
+fn of_duplicate_key(assessment: &Assessment) -> Option<Finding> {
+    assessment.problems().iter().find(|group| group.is_duplicate_key())?;
+    let text = "two nodes have the same key".to_owned();
+    Some(Finding { topic: Topic::DuplicateKey, severity: Severity::Warning, sentence: text.clone(), brief: text })
 }
 
 fn of_split(snapshot: &Snapshot) -> Option<Finding> {

@@ -89,6 +89,24 @@ fn first_view_of_watched_nodes_has_their_peers_reputation_and_rates() {
 }
 
 #[test]
+fn first_view_of_a_sparse_network_has_the_bandwidth_too() {
+    let names: Vec<String> = (0..13).map(|node| format!("node{node}")).collect();
+    for count in 2..=13 {
+        let names: Vec<&str> = names.iter().take(count as usize).map(String::as_str).collect();
+        let mut run = Run::of_kind(RunKind::Watch, &names, 1_700_000_000);
+        for node in 0..count {
+            run.started(0, node, 0);
+        }
+        for node in 1..count {
+            run.connect(100, node, node - 1, node.into());
+        }
+
+        let page = screen(&mut showing(run.snapshot(7_000)), (130, 40));
+        assert!(page.contains("─ Bandwidth ─"), "{page}");
+    }
+}
+
+#[test]
 fn dead_nodes_are_in_sight_on_any_screen() {
     let mut run = thirteen_nodes();
     run.apply(5_000, RunEvent::Down { node: 12, reason: "its process has ended".to_owned() });

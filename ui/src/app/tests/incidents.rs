@@ -39,7 +39,7 @@ fn enter_shows_and_hides_the_parts_of_a_problem() {
     for (keys, is_shown) in [("E", false), ("\n", true), ("\n", false)] {
         press(&mut app, keys);
         let page = screen(&mut app, SMALL);
-        assert!(page.contains("(+12)"), "{page}");
+        assert!(page.contains("parts)"), "{page}");
         assert_eq!(page.contains(part), is_shown, "{page}");
     }
 }
@@ -51,7 +51,7 @@ fn enter_shows_the_parts_of_an_event_and_then_opens_their_log() {
     run.started(12_000, 12, 0);
     let mut app = watching(&mut run, 13_000);
     let page = screen(&mut app, LARGE);
-    assert!(page.contains("node12 went down, and was back in 2 s: its process has ended (+2)"), "{page}");
+    assert!(page.contains("node12 went down, and was back in 2 s: its process has ended (2 parts)"), "{page}");
     assert!(!page.contains("started again"), "{page}");
 
     press(&mut app, "w\n");

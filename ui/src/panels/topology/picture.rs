@@ -14,7 +14,7 @@ use super::links::Lines;
 use super::matrix;
 use crate::state::RenderContext;
 use ratatui::layout::Rect;
-use rumormill_scenario::state::model::{Layout, Snapshot};
+use rumormill_scenario::state::model::{Layout, RunKind, Snapshot};
 
 /// Nodes that a large panel can have on one ring.
 const MAX_RING: usize = 80;
@@ -22,6 +22,8 @@ const MAX_RING: usize = 80;
 const ADDED_NODES: usize = 12;
 /// A poster has no table for a matrix, so it draws all links of a dense network. More than these would hide its nodes.
 const BRIGHT_LINKS: usize = 40;
+/// The table of more watched nodes leaves no room for both a graph and the bandwidth.
+const MAX_WATCHED_GRAPH: usize = 6;
 /// The smallest area in which links can be followed.
 const MIN_DRAWING: (u16, u16) = (12, 4);
 
@@ -47,12 +49,13 @@ impl Picture {
     pub(super) fn choose(ctx: &RenderContext<'_>, inside: Rect, setting: Setting) -> Self {
         let is_dense = ctx.ui.density.is_dense();
         let is_poster = ctx.poster.is_some();
+        let wants_matrix = is_dense || ctx.snapshot.kind == RunKind::Watch && ctx.snapshot.nodes.len() > MAX_WATCHED_GRAPH;
 
         if setting != Setting::WithLabels && has_whole_groups(ctx) {
             if let Some(boxes) = Boxes::fit(ctx, inside) {
                 return Self::Groups(boxes);
             }
-        } else if setting == Setting::BesideTable && is_dense && matrix::fits(ctx.snapshot.nodes.len(), inside.width) {
+        } else if setting == Setting::BesideTable && wants_matrix && matrix::fits(ctx.snapshot.nodes.len(), inside.width) {
             return Self::Matrix;
         }
 

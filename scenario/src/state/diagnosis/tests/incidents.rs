@@ -230,8 +230,9 @@ fn nodes_that_are_lost_for_one_reason_are_one_problem() {
 }
 
 #[test]
-fn death_of_the_only_miner_is_one_problem() {
+fn death_of_the_only_miner_is_one_problem_and_one_event() {
     let mut run = mesh();
+    run.apply(9_000, RunEvent::Silent { node: 1, reason: "the connection was reset".to_owned() });
     run.apply(10_000, RunEvent::Down { node: 1, reason: "its process has ended".to_owned() });
     for peer in [0, 2, 3, 4] {
         run.disconnect(10_000, peer, 1, connection(peer, 1));
@@ -242,6 +243,7 @@ fn death_of_the_only_miner_is_one_problem() {
         assert_eq!(headlines(&snapshot), ["ben, the only miner, is down, so the chain has halted"]);
         assert_eq!(problems(&snapshot)[0].parts.len(), parts);
     }
+    assert_eq!(texts(&mut run, 60_000), ["ben is down: its process has ended", "5 nodes started"]);
 }
 
 #[test]
@@ -251,6 +253,7 @@ fn watcher_names_both_nodes_with_one_key() {
         run.event(0, node, Event::Started { id: id(0), height: 0, tip: block(0), balance: 0, max_peers: 8, mining: Some(9) });
     }
     assert_eq!(headlines(&look(&mut run, 10_000)), ["two nodes have the same key: ann and ben"]);
+    assert!(Assessment::new(&look(&mut run, 10_000)).status().text.starts_with("two nodes have the same key"));
 
     run.started(11_000, 1, 0);
     run.connect(12_000, 1, 0, 1);
