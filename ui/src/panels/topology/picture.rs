@@ -24,6 +24,8 @@ const ADDED_NODES: usize = 12;
 const BRIGHT_LINKS: usize = 40;
 /// The table of more watched nodes leaves no room for both a graph and the bandwidth.
 const MAX_WATCHED_GRAPH: usize = 6;
+/// Columns from which a matrix leaves the table of watched nodes their reputation and their last half hour.
+const WIDE_SCREEN: u16 = 120;
 /// The smallest area in which links can be followed.
 const MIN_DRAWING: (u16, u16) = (12, 4);
 
@@ -49,7 +51,7 @@ impl Picture {
     pub(super) fn choose(ctx: &RenderContext<'_>, inside: Rect, setting: Setting) -> Self {
         let is_dense = ctx.ui.density.is_dense();
         let is_poster = ctx.poster.is_some();
-        let wants_matrix = is_dense || ctx.snapshot.kind == RunKind::Watch && ctx.snapshot.nodes.len() > MAX_WATCHED_GRAPH;
+        let wants_matrix = is_dense || displaces_bandwidth(ctx);
 
         if setting != Setting::WithLabels && has_whole_groups(ctx) {
             if let Some(boxes) = Boxes::fit(ctx, inside) {
@@ -68,6 +70,12 @@ impl Picture {
             (true, false) => Self::Graph(Lines::OfSelected),
         }
     }
+}
+
+/// Whether a graph would take the place of the bandwidth. A narrow screen has no graph, and needs its columns for the table.
+fn displaces_bandwidth(ctx: &RenderContext<'_>) -> bool {
+    let snapshot = ctx.snapshot;
+    snapshot.kind == RunKind::Watch && snapshot.nodes.len() > MAX_WATCHED_GRAPH && ctx.buf.area.width >= WIDE_SCREEN
 }
 
 fn has_whole_groups(ctx: &RenderContext<'_>) -> bool {
