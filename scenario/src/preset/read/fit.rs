@@ -36,6 +36,7 @@ pub(super) fn fit(draft: &mut Draft<'_>) -> Option<Preset> {
     }
 
     update_claims(&draft.original, &mut draft.document);
+    follow_confirmations(&draft.original, &mut draft.document);
     let mut adjustments = Adjustments::default();
     loop {
         let found = Report::default();
@@ -74,6 +75,37 @@ fn update_claims(original: &DeTable<'_>, changed: &mut DeTable<'_>) {
             entry.insert(Spanned::new(note.span(), "if".into()), Spanned::new(note.span(), DeValue::Array(claims)));
         }
     }
+}
+
+/// Has the notes that call a payment safe wait for as many confirmations as its victim does.
+fn follow_confirmations<'i>(original: &DeTable<'i>, changed: &mut DeTable<'i>) {
+    let Some(before) = victims_confirmations(original).and_then(integer) else { return };
+    let Some(after) = victims_confirmations(changed).filter(|after| integer(after) > Some(0)).cloned() else { return };
+    let Some(entries) = original.get("timeline").and_then(|list| list.get_ref().as_array()) else { return };
+    let Some(DeValue::Array(changed_entries)) = changed.get_mut("timeline").map(Spanned::get_mut) else { return };
+
+    for (old, new) in entries.iter().zip(changed_entries.iter_mut()) {
+        let old = old.get_ref();
+        let Some(threshold) = old.get("at_least") else { continue };
+        let is_confirmation = old.get("when").and_then(|event| event.get_ref().as_str()) == Some("confirmed");
+        if !is_confirmation || old.get("fault").is_some() || integer(threshold) != Some(before) {
+            continue;
+        }
+
+        // A threshold that the user has set is written elsewhere, so it isn't found.
+        if let Some(value) = find(new, &threshold.span()) {
+            value.clone_from(after.get_ref());
+        }
+    }
+}
+
+fn victims_confirmations<'d, 'i>(document: &'d DeTable<'i>) -> Option<&'d SpannedValue<'i>> {
+    document.get("adversary")?.get_ref().as_array()?.first()?.get_ref().get("confirmations")
+}
+
+fn integer(value: &SpannedValue<'_>) -> Option<u64> {
+    let integer = value.get_ref().as_integer()?;
+    u64::from_str_radix(integer.as_str(), integer.radix()).ok()
 }
 
 /// An array of tables.
@@ -316,6 +348,18 @@ mod tests {
         assert_eq!(preset.random_faults[0].fault.kind.to_string(), "partition n0..n1 | n2..n3");
         let preset = changed("eclipse", "adversary.nodes = 'n0..n8,n28'").unwrap();
         assert_eq!(preset.expectations[1].nodes.to_string(), "n9..n27, n29");
+    }
+
+    #[test]
+    fn note_waits_for_as_many_confirmations_as_the_victim() {
+        let threshold = |changes: &[&str]| {
+            let changes: Vec<_> = changes.iter().copied().map(str::to_owned).collect();
+            let preset = Preset::find_with("double-spend", &changes).unwrap();
+            preset.triggers.iter().find(|trigger| trigger.name.as_deref() == Some("confirmed")).unwrap().at_least
+        };
+        assert_eq!(threshold(&["adversary.confirmations = 6"]), 6);
+        assert_eq!(threshold(&["adversary.confirmations = 6", "timeline.2.at_least = 3"]), 3);
+        assert_eq!(threshold(&["seed = 1"]), 2);
     }
 
     #[test]
