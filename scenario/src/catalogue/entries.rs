@@ -100,14 +100,15 @@ macro_rules! entries {
             ByteRate: ByteRate { label: "traffic of all nodes", needs_readings: true } = |run| run.story?.byte_rate;
 
             /// The blocks and payments that were new to their receiver.
-            Deliveries: Count = |run| Some(run.traffic.deliveries);
+            Deliveries: Count { label: "first copies received" } = |run| Some(run.traffic.deliveries);
 
             /// The messages whose content the receiver knew already.
-            Duplicates: Count { needs_readings: true } = |run| Some(run.traffic.duplicates);
+            Duplicates: Count { needs_readings: true, label: "duplicates received" } = |run| Some(run.traffic.duplicates);
 
             DuplicatesPerDelivery: Ratio { needs_readings: true } = |run| ratio(run.traffic.duplicates, run.traffic.deliveries);
 
-            MessagesPerBlock: Ratio { needs_readings: true } = |run| ratio(run.traffic.messages, run.facts.chain_growth());
+            MessagesPerBlock: Ratio { needs_readings: true, label: "messages sent per block" } =
+                |run| ratio(run.traffic.messages, run.facts.chain_growth());
 
             BytesPerBlock: Bytes { needs_readings: true } = |run| ratio(run.traffic.bytes, run.facts.chain_growth());
 
@@ -186,7 +187,7 @@ macro_rules! entries {
             Sides: Count = |run| Some(run.facts.network.side_count() as u64);
 
             /// The faults of the preset and of the user so far, and the user's commands to single nodes.
-            Faults: Count = |run| Some(run.story?.faults as u64);
+            Faults: Count { label: "faults so far" } = |run| Some(run.story?.faults as u64);
 
             /// The most that the processes of the run have had resident.
             Memory: Bytes = |run| (run.facts.memory > 0).then_some(run.facts.memory as f64);
@@ -211,7 +212,8 @@ macro_rules! entries {
             SelectedHeight: Count { label: "height of {selected}" } = |run| Some(run.selected_node()?.height);
 
             /// The height of its best header.
-            SelectedHeaders: Count = |run| run.selected_node().map(|node| node.headers.max(node.height));
+            SelectedHeaders: Count { label: "best header of {selected}" } =
+                |run| run.selected_node().map(|node| node.headers.max(node.height));
 
             /// The blocks that it has received since it started.
             SelectedDownloads: Count { noun: "block" } = |run| Some(run.selected_node()?.received_blocks);

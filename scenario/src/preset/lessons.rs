@@ -96,6 +96,11 @@ pub struct LessonRuns {
 }
 
 impl Lesson {
+    /// `None` if there is no lesson with this number.
+    pub fn find(number: usize) -> Option<Self> {
+        Self::parse(numbered().nth(number)?.1)
+    }
+
     pub fn parse(&Page { text, speed, figures }: &Page) -> Option<Self> {
         // A checkout may have changed the line endings.
         let blank_line = if text.contains("\r\n") { "\r\n\r\n" } else { "\n\n" };

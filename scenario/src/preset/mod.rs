@@ -12,6 +12,7 @@
 mod built_in;
 mod check;
 pub(crate) mod format;
+pub mod gallery;
 pub mod lessons;
 mod model;
 mod plan;

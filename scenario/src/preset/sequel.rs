@@ -1,7 +1,8 @@
 //! The order in which the demos and lessons follow each other.
 
-use super::lessons::{self, Lesson};
-use super::{DEMOS, SUMMARIES};
+use super::DEMOS;
+use super::gallery::Choice;
+use super::lessons;
 use serde::{Deserialize, Serialize};
 
 /// What the end of a story offers next. The first lesson follows the last demo.
@@ -16,7 +17,7 @@ pub enum Sequel {
 impl Sequel {
     /// `None` if no demo has this name.
     pub fn of_demo(name: &str) -> Option<Self> {
-        let position = position_of(name)?;
+        let position = DEMOS.iter().position(|(demo, _)| *demo == name)?;
         Some(match DEMOS.get(position + 1) {
             Some((next, _)) => Self::Demo((*next).to_owned()),
             None => Self::Lesson(0),
@@ -39,15 +40,16 @@ impl Sequel {
 
     /// What it is about. `None` if a recording of another version names one that this program lacks.
     pub fn summary(&self) -> Option<&'static str> {
+        self.choice()?.summary()
+    }
+
+    /// Its entry in the picker.
+    pub fn choice(&self) -> Option<Choice> {
         match self {
-            Self::Demo(name) => Some(SUMMARIES[position_of(name)?]),
-            Self::Lesson(number) => Some(Lesson::parse(lessons::numbered().nth(*number)?.1)?.title),
+            Self::Demo(name) => Choice::of_preset(name),
+            Self::Lesson(number) => Some(Choice::Lesson(*number)),
         }
     }
-}
-
-fn position_of(name: &str) -> Option<usize> {
-    DEMOS.iter().position(|(demo, _)| *demo == name)
 }
 
 #[cfg(test)]

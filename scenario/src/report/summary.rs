@@ -24,18 +24,8 @@ impl Report<'_> {
         let data = self.data();
         let has_gone_on = length > self.outcome.elapsed + SAME_END;
 
-        let mut lines = vec![self.introduction(if has_gone_on { length } else { self.outcome.elapsed })];
-        lines.extend(faults(&self.facts.faults));
-        match self.preset.measure_from {
-            Some(from) if from >= length => {
-                lines.push(format!("It ended during its warm-up of {}, before the measurements began.", format_duration(from)));
-            }
-            Some(from) => {
-                lines.push(format!("The figures leave out the first {}.", format_duration(from)));
-                lines.extend(self.figures(&data));
-            }
-            None => lines.extend(self.figures(&data)),
-        }
+        let mut lines = vec![self.introduction(if has_gone_on { length } else { self.outcome.elapsed }, self.ending())];
+        lines.extend(self.course(&data, length));
 
         lines.push(String::new());
         if has_gone_on {
@@ -50,14 +40,40 @@ impl Report<'_> {
         lines.join("\n")
     }
 
-    fn introduction(&self, length: Duration) -> String {
-        let end = if self.facts.verdicts.failures().next().is_some() {
+    /// What happened, for somebody who has played with the run or watched it, and hasn't asked for a verdict.
+    pub fn account(&self, length: Duration) -> String {
+        let mut lines = vec![self.introduction(length, "")];
+        lines.extend(self.course(&self.data(), length));
+        lines.join("\n")
+    }
+
+    /// The faults and the figures.
+    fn course(&self, data: &RunReport, length: Duration) -> Vec<String> {
+        let mut lines = faults(&self.facts.faults);
+        match self.preset.measure_from {
+            Some(from) if from >= length => {
+                lines.push(format!("It ended during its warm-up of {}, before the measurements began.", format_duration(from)));
+            }
+            Some(from) => {
+                lines.push(format!("The figures leave out the first {}.", format_duration(from)));
+                lines.extend(self.figures(data));
+            }
+            None => lines.extend(self.figures(data)),
+        }
+        lines
+    }
+
+    fn ending(&self) -> &'static str {
+        if self.facts.verdicts.failures().next().is_some() {
             ", until its protocol failed"
         } else if self.outcome.has_verdict {
             ""
         } else {
             ", until it was stopped"
-        };
+        }
+    }
+
+    fn introduction(&self, length: Duration, end: &str) -> String {
         let nodes = plural(self.facts.node_count() as u64, "node", "nodes");
         let mut setting = format!("{}, seed {}", self.preset.engine.into_str(), self.preset.seed);
         if let Some(hash) = self.outcome.trace_hash {

@@ -10,7 +10,7 @@ use super::judge::{AfterVerdict, Judge};
 use super::pace::Pace;
 use super::settings::RunSettings;
 use crate::state::RunEvent;
-use crate::state::model::ClockMode;
+use crate::state::model::{ClockMode, LogLevel};
 use crate::values::Speed;
 use std::time::Duration;
 use web_time::Instant;
@@ -144,9 +144,10 @@ impl Presenter {
 
     /// Shows the scenes that have occurred, up to one that pauses the run.
     pub(super) fn show_scenes(&mut self, cluster: &mut Cluster<'_>, now: Duration) {
-        while !self.slides.is_held
-            && let Some(scene) = cluster.story.show_next()
-        {
+        while !self.slides.is_held {
+            self.log_departure(cluster);
+            let Some(scene) = cluster.story.show_next() else { break };
+
             let is_slide = scene.note.is_some();
             let is_requested = is_slide && self.slides.request != SlideRequest::None;
             let pauses = self.pauses_at_scenes && (scene.pause || is_requested) && !self.is_skipping();
@@ -164,6 +165,15 @@ impl Presenter {
             if pauses || speed.is_some() {
                 self.set_pace(cluster, speed.unwrap_or(self.pace.speed), pauses || self.pace.is_paused);
             }
+        }
+    }
+
+    /// The note is for the audience, so the author of the script learns from the log which claim has failed.
+    fn log_departure(&self, cluster: &Cluster<'_>) {
+        if let Some(departure) = cluster.story.next_departure() {
+            let log =
+                RunEvent::Log { level: LogLevel::Warn, node: None, target: "story".to_owned(), text: departure.to_string() };
+            self.audience.publish(cluster.now(), log);
         }
     }
 

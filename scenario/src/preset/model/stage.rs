@@ -84,6 +84,20 @@ impl Stage {
         })
     }
 
+    /// What stands in for a note until there is one. The lines that a run adds to its description, such as its drawn settings, aren't
+    /// for an audience.
+    pub fn first_words<'a>(&self, about: &'a str) -> &'a str {
+        if self.has_introduction {
+            return "";
+        }
+        about.find(".\n").map_or(about, |end| &about[..=end])
+    }
+
+    /// Whether there is a story to step through. Otherwise the panels are all there is, under the description of the run.
+    pub const fn has_steps(&self) -> bool {
+        self.steps.1 > 0
+    }
+
     /// Whether the story has nothing more to tell, except for notes that repeat.
     pub fn is_over(&self) -> bool {
         self.end.is_some() || self.is_off_script
@@ -250,6 +264,13 @@ pub enum StageFigure {
     Difficulty,
     ByteRate,
     PaymentWaits,
+    Deliveries,
+    Duplicates,
+    MessagesPerBlock,
+    NodeHeaders,
+    Faults,
+    Power,
+    Miners,
 }
 
 impl StagePanel {
@@ -315,6 +336,13 @@ impl StageFigure {
             Self::Reachable => Number(Measure::Reachable),
             Self::Punched => Number(Measure::Punched),
             Self::Difficulty => Number(Measure::Difficulty),
+            Self::Deliveries => Number(Measure::Deliveries),
+            Self::Duplicates => Number(Measure::Duplicates),
+            Self::MessagesPerBlock => Number(Measure::MessagesPerBlock),
+            Self::NodeHeaders => Number(Measure::SelectedHeaders),
+            Self::Faults => Number(Measure::Faults),
+            Self::Power => Several("share of all, by miner", Unit::Share),
+            Self::Miners => Several("share of the main chain, by miner", Unit::Share),
             Self::Attempts => Several("finished attempts", Unit::Count),
             Self::Waits => Several("median wait, by fee", Unit::Time),
             Self::PaymentWaits => Several("wait for a block", Unit::Time),

@@ -238,7 +238,7 @@ mod tests {
         assert_eq!((named.when, named.delay.as_secs(), &named.after), (When::Time, 55, &None));
 
         let all = built_in("world", &["timeline.at = '9s'"]).unwrap();
-        assert!(all.story.len() == 4 && all.story.iter().all(|moment| moment.at.as_secs() == 9), "{:?}", all.story);
+        assert!(all.story.len() == 6 && all.story.iter().all(|moment| moment.at.as_secs() == 9), "{:?}", all.story);
         assert!(all.story[1].scene.note.as_ref().unwrap().contains("{propagation}"), "the values of the whole run stay");
         let both = built_in("world", &["timeline.1 = { at = '9s', when = 'reorg' }"]).unwrap_err();
         assert!(both.contains("cannot be used with"), "{both}");

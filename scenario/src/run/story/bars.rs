@@ -1,10 +1,13 @@
 //! The figures of a stage that have several values, and that only the runner can measure, because they cover the whole run.
 
 use super::RunView;
-use crate::catalogue::{Measure, micros};
+use crate::catalogue::{Measure, Value, micros};
 use crate::measure::Scope;
-use crate::preset::StageFigure::{self, Attempts, PaymentWaits, Waits};
+use crate::preset::StageFigure::{self, Attempts, Miners, PaymentWaits, Waits};
 use crate::values::format;
+
+/// A panel has no room for more bars.
+const MAX_MINERS: usize = 24;
 
 /// The labels and values of a figure that has several.
 pub(super) fn bars(figure: StageFigure, RunView { facts, names, now, .. }: RunView<'_>) -> Option<Vec<(String, u64)>> {
@@ -27,6 +30,16 @@ pub(super) fn bars(figure: StageFigure, RunView { facts, names, now, .. }: RunVi
                 (format!("{}, fee {}{state}", names.of(payment.payer), format::coins(payment.fee)), micros(payment.wait(now)))
             });
             bars.collect()
+        }
+        Miners => {
+            let mut bars = Vec::new();
+            for node in (0..).take(facts.node_count()) {
+                let share = facts.miners.share(|miner| miner == node)?;
+                if share > 0.0 && bars.len() < MAX_MINERS {
+                    bars.push((names.of(node), Value::Share(share).whole()));
+                }
+            }
+            bars
         }
         _ => return None,
     })

@@ -13,6 +13,7 @@ mod entry;
 mod mentions;
 mod observer;
 mod staging;
+mod surprise;
 mod values;
 
 use crate::measure::{Departure, RunFacts};
@@ -232,7 +233,8 @@ impl Story {
         let claims = std::mem::take(&mut scene.claims);
         if let Some(claim) = values.false_claim(&claims, &scope, run.names) {
             let reason = values.refute(claim, &scope, run.names);
-            return self.leave_script(Departure { at: run.elapsed, reason, note: scene.note }, scene.select);
+            let departure = Departure { at: run.elapsed, reason, note: scene.note };
+            return self.leave_script(departure, surprise::of_claim(claim, &scope, run.names), scene.select);
         }
         if scene == Scene::default() {
             return;
@@ -248,8 +250,8 @@ impl Story {
 
     /// The run goes on beyond its duration, by which the story of a stage should have ended.
     pub(super) fn on_overtime(&mut self, now: Duration) {
-        if let Some(departure) = self.overdue(now) {
-            self.leave_script(departure, None);
+        if let Some((event, departure)) = self.overdue(now) {
+            self.leave_script(departure, surprise::of_wait(event), None);
         }
     }
 
@@ -258,11 +260,11 @@ impl Story {
         if self.departure.is_some() || now < self.duration {
             return self.departure.clone();
         }
-        self.overdue(now)
+        self.overdue(now).map(|(_, departure)| departure)
     }
 
     /// What the story of a stage still waits for.
-    fn overdue(&self, now: Duration) -> Option<Departure> {
+    fn overdue(&self, now: Duration) -> Option<(When, Departure)> {
         if self.staging.is_none() || !self.has_steps_left() {
             return None;
         }
@@ -276,7 +278,7 @@ impl Story {
             When::Time => "it waits for a time that hasn't come".to_owned(),
             event => format!("it waits for the event {:?}, which hasn't happened", event.into_str()),
         };
-        Some(Departure { at: now, reason, note: scene.note.clone() })
+        Some((when, Departure { at: now, reason, note: scene.note.clone() }))
     }
 
     /// The earliest entry that hasn't occurred, among a step and those that it comes after.
@@ -288,12 +290,16 @@ impl Story {
         waits.take(self.entries.len()).last().unwrap_or(step)
     }
 
-    fn leave_script(&mut self, departure: Departure, select: Option<u32>) {
-        let note = format!("This run has left the script: {}. The panels stay live.", departure.reason);
+    fn leave_script(&mut self, departure: Departure, note: String, select: Option<u32>) {
         let scene = Scene { note: Some(note), pause: true, select, ..Scene::default() };
         self.scenes.push(Moment { at: departure.at, scene: scene.clone() });
         self.departure = Some(departure);
         self.queue.push_back(Queued { scene, role: Role::Departure, mentions: Vec::new() });
+    }
+
+    /// Why the story has left its script, if the next scene in the queue says that it has.
+    pub(super) fn next_departure(&self) -> Option<&Departure> {
+        if self.queue.front()?.role == Role::Departure { self.departure.as_ref() } else { None }
     }
 
     /// Takes the next scene from the queue, and changes the stage for it.

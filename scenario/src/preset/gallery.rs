@@ -1,0 +1,93 @@
+//! The built-in presets and the lessons, in the groups in which the picker and `preset list` offer them.
+
+use super::lessons::{self, Lesson};
+use super::{BUILT_IN, DEMOS, SUMMARIES};
+
+const PLAY: &[&str] = &["ring-8", "hello"];
+const GOSSIP: &[&str] =
+    &["mesh-16", "small-world-50", "broadcast-25-grid", "broadcast-25-tree", "broadcast-25-mesh", "slow-reader", "snapshot-join"];
+const MINING: &[&str] = &["proof-of-work", "stale-blocks", "space-time", "optimal-mining"];
+const TROUBLE: &[&str] = &["churn", "invalid-blocks", "withheld-bodies", "sybil", "chaos"];
+
+/// Something that the user can start.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Choice {
+    /// A built-in preset, by its name.
+    Preset(&'static str),
+    Lesson(usize),
+}
+
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct Group {
+    pub title: &'static str,
+    pub choices: Vec<Choice>,
+}
+
+/// Every choice is in exactly one of them.
+pub fn groups() -> Vec<Group> {
+    let demos = DEMOS.iter().map(|(name, _)| Choice::Preset(name));
+    let lessons = lessons::numbered().map(|(number, _)| Choice::Lesson(number));
+    vec![
+        Group::of_presets("Play", PLAY),
+        Group { title: "Demos", choices: demos.collect() },
+        Group { title: "Lessons", choices: lessons.collect() },
+        Group::of_presets("Gossip and sync", GOSSIP),
+        Group::of_presets("Mining", MINING),
+        Group::of_presets("Faults and attacks", TROUBLE),
+    ]
+}
+
+impl Group {
+    fn of_presets(title: &'static str, names: &[&'static str]) -> Self {
+        Self { title, choices: names.iter().copied().map(Choice::Preset).collect() }
+    }
+}
+
+impl Choice {
+    /// `None` if no built-in preset has this name.
+    pub fn of_preset(name: &str) -> Option<Self> {
+        BUILT_IN.iter().find(|(known, _)| *known == name).map(|(known, _)| Self::Preset(known))
+    }
+
+    /// `ring-8`, `lesson 3`
+    pub fn name(self) -> String {
+        match self {
+            Self::Preset(name) => name.to_owned(),
+            Self::Lesson(number) => format!("lesson {number}"),
+        }
+    }
+
+    /// The command that starts it.
+    pub fn command(self) -> String {
+        match self {
+            Self::Preset(name) => format!("rumormill cluster {name}"),
+            Self::Lesson(number) => format!("rumormill lesson {number}"),
+        }
+    }
+
+    /// What it is about, in one line. `None` if this program has no such preset or lesson.
+    pub fn summary(self) -> Option<&'static str> {
+        match self {
+            Self::Preset(name) => Some(SUMMARIES[BUILT_IN.iter().position(|(known, _)| *known == name)?]),
+            Self::Lesson(number) => Some(Lesson::find(number)?.title),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn every_preset_and_lesson_is_offered_once() {
+        let offered: Vec<Choice> = groups().into_iter().flat_map(|group| group.choices).collect();
+        let presets = BUILT_IN.iter().map(|(name, _)| Choice::Preset(name));
+        let all: Vec<Choice> = presets.chain(lessons::numbered().map(|(number, _)| Choice::Lesson(number))).collect();
+
+        assert_eq!(offered.len(), all.len());
+        for choice in all {
+            assert!(offered.contains(&choice), "{choice:?} is in no group");
+        }
+    }
+}
