@@ -3,7 +3,8 @@
 use super::presenter::{DESKTOP, PROJECTOR, Presenter};
 use super::{demo, lesson, small_preset};
 use rumormill_scenario::Preset;
-use rumormill_ui::{Key, KeyCode, KeyMap, Options};
+use rumormill_scenario::state::model::UserCommand;
+use rumormill_ui::{Input, Key, KeyCode, KeyMap, Options};
 use std::time::Duration;
 
 /// Three notes, of which the last two come at the same moment and the last doesn't ask for a pause.
@@ -42,11 +43,13 @@ fn each_key_goes_on_and_back_by_one_step() {
 }
 
 #[test]
-fn note_gives_way_at_once_and_the_screen_offers_to_skip() {
+fn note_stays_as_the_past_and_the_screen_offers_to_skip() {
     let mut presenter = Presenter::of_demo(&three_steps());
     presenter.press(KeyCode::Right);
     let screen = presenter.screen(PROJECTOR);
-    assert!(!screen.contains("One.") && screen.contains("again to skip ahead"), "{screen}");
+    for words in ["One.", "as of 0:01", "again to skip ahead"] {
+        assert!(screen.contains(words), "{screen}");
+    }
 
     presenter.press(KeyCode::Right);
     assert!(presenter.screen(PROJECTOR).contains("Skipping ahead"));
@@ -54,6 +57,18 @@ fn note_gives_way_at_once_and_the_screen_offers_to_skip() {
     presenter.hurry();
     let screen = presenter.screen(PROJECTOR);
     assert!(screen.contains("Two, with") && !screen.contains("ahead"), "{screen}");
+}
+
+#[test]
+fn key_pressed_as_a_slide_arrives_does_not_dismiss_it() {
+    let next = Input::Key(Key { code: KeyCode::Right, control: false }).into();
+    let mut presenter = Presenter::of_demo(&three_steps());
+    presenter.next();
+    presenter.app.animate(Duration::from_millis(399));
+    assert_eq!(presenter.app.respond(&next), None);
+
+    presenter.app.animate(Duration::from_millis(1));
+    assert_eq!(presenter.app.respond(&next), Some(UserCommand::Slide(3).into()));
 }
 
 #[test]
@@ -69,7 +84,7 @@ fn ending_offers_the_next_demo() {
 
     presenter.press(KeyCode::Right);
     let screen = presenter.screen(PROJECTOR);
-    assert!(screen.contains("The story is over") && screen.contains(OFFER), "{screen}");
+    assert!(screen.contains("the end") && screen.contains(OFFER), "{screen}");
 }
 
 #[test]

@@ -83,6 +83,7 @@ fn wall_is_gone_when_the_partition_is_over() {
 fn pictures_have_what_a_note_says_in_words() {
     for (name, note, words) in [
         ("world", "Each region shows how long", "miner"),
+        ("world", "Each region shows how long", "last block's route"),
         ("handshake", "It waits in his mempool", "in mempool: 12.50"),
         ("spam", "has banned", "messages"),
     ] {

@@ -19,6 +19,9 @@ pub(super) type Size = (u16, u16);
 pub(super) const PROJECTOR: Size = (80, 24);
 pub(super) const DESKTOP: Size = (130, 40);
 
+/// Enough for the description of a run to have gone, as it has after twenty seconds.
+const SNAPSHOTS_UNTIL_THEN: u32 = 80;
+
 pub(super) struct Presenter {
     run: LiveSimulation,
     pub app: App,
@@ -36,6 +39,21 @@ impl Presenter {
 
     pub(super) fn with_options(preset: &Preset, options: Options) -> Self {
         Self::new(LiveSimulation::start(preset.clone(), None, no_saving()), options)
+    }
+
+    /// A run as it is after this much real time at its own speed, with no key pressed.
+    pub(super) fn after(preset: &Preset, real_time: Duration) -> Self {
+        let mut presenter =
+            Self { run: LiveSimulation::start(preset.clone(), None, no_saving()), app: App::new(Options::default()) };
+        let step = real_time * preset.dashboard_speed().percent() / 100 / SNAPSHOTS_UNTIL_THEN;
+        for count in 1..=SNAPSHOTS_UNTIL_THEN {
+            presenter.run.skip_to(step * count);
+            while presenter.run.is_skipping() {
+                presenter.run.turn();
+            }
+            presenter.refresh();
+        }
+        presenter
     }
 
     pub(super) fn of_lesson(runs: LessonRuns) -> Self {

@@ -9,7 +9,7 @@ use rand::{RngExt as _, SeedableRng as _, rngs::ChaCha8Rng};
 use rumormill_node::chain::PaymentStatus;
 use rumormill_scenario::Selection;
 use rumormill_scenario::preset::{DEMOS, Trigger, When};
-use rumormill_scenario::state::model::{Node, Snapshot, UserCommand};
+use rumormill_scenario::state::model::{BlockPlace, Node, Snapshot, UserCommand};
 use std::collections::BTreeSet;
 
 /// The values that a note has in place of the names in a text; `None` if it isn't made from that text.
@@ -104,6 +104,11 @@ const STATEMENTS: &[Statement] = &[
     ("hasn't taken back a single payment", |run| !has_reversal(run)),
     ("no hole has been punched", |run| run.links.iter().all(|link| !link.is_punched)),
     ("have no peer left", |run| running(run).all(|node| node.peers.is_empty())),
+    ("has an honest peer", |run| !has_only_hostile_peers(run) && subject(run).lag <= 1),
+    ("with an honest peer", |run| !has_only_hostile_peers(run) && subject(run).lag <= 1),
+    ("the honest miners won the race", |run| {
+        run.chain.iter().any(|block| block.place == BlockPlace::Stale && *block.miner == *subject(run).name)
+    }),
     ("isn't surrounded", |run| !subject(run).peers.is_empty() && !has_only_hostile_peers(run)),
     ("keeps up with the network", |run| subject(run).lag <= 1),
     ("gets away with it", |run| running(run).all(|node| node.bans.is_empty())),

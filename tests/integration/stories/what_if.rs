@@ -44,6 +44,32 @@ fn honest_peer_prevents_an_eclipse() {
 }
 
 #[test]
+#[ignore = "takes long: `.ci/run` plays it"]
+fn honest_peer_from_the_presenter_ends_an_eclipse() {
+    for step in ["What if the adversary stops", "would have been enough"] {
+        let mut presenter = Presenter::of_demo(&demo("eclipse", &[]));
+        presenter.go_to(step);
+        presenter.inject("link = 'n30', to = 'n20'");
+        presenter.next();
+        truth::check_slide(&presenter);
+        assert!(presenter.note().contains("needs every one of a node's links"), "{}", presenter.note());
+    }
+}
+
+#[test]
+#[ignore = "takes long: `.ci/run` plays it"]
+fn rare_blocks_seldom_go_stale() {
+    check_ending("world", "nodes.mining.block_time=20s", "Rarely.");
+}
+
+#[test]
+fn payment_looks_safe_only_once_the_shop_accepts_it() {
+    let mut presenter = Presenter::of_demo(&demo("double-spend", &["adversary.confirmations=6"]));
+    presenter.go_to("looks safe");
+    assert!(presenter.note().contains("sees 6 confirmations"), "{}", presenter.note());
+}
+
+#[test]
 fn slow_flood_goes_unpunished() {
     check_ending("spam", "adversary.messages_per_second=500", "gets away with it");
 }
@@ -110,14 +136,23 @@ fn alternative_waits_until_its_claims_hold() {
 }
 
 #[test]
-fn stage_names_the_false_claim_and_its_values() {
+fn stage_says_in_words_what_is_different_and_the_log_names_the_claim() {
     let presenter = story("{ at = '1s', pause = true, if = ['nodes = 3', 'down > alone'], note = 'One.' }");
+    let facts = "the number of stopped nodes is 0 and the number of nodes without a peer is 0";
+    assert!(presenter.note().starts_with(&format!("This run has left the script: {facts},")), "{}", presenter.note());
+
     let reason = r#"it needs "down > alone", but down is 0 nodes and alone is 0 nodes"#;
-    assert_eq!(presenter.note(), format!("This run has left the script: {reason}. The panels stay live."));
+    assert!(presenter.shown().logs.iter().any(|line| line.text.ends_with(reason)));
+}
+
+#[test]
+fn value_without_plain_words_is_not_named() {
+    let presenter = story("{ at = '1s', pause = true, if = ['duplicates_per_delivery > 9'], note = 'One.' }");
+    assert_eq!(presenter.note(), "This run has left the script: its next step doesn't apply here. The panels stay live.");
 }
 
 #[test]
 fn stage_names_the_event_that_holds_up_a_step() {
     let presenter = story("{ when = 'ban', name = 'ban' }, { when = 'agreement', after = 'ban', note = 'One.' }");
-    assert!(presenter.note().contains(r#"it waits for the event "ban""#), "{}", presenter.note());
+    assert!(presenter.note().contains("it waits for a ban"), "{}", presenter.note());
 }
