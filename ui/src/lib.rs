@@ -29,6 +29,7 @@
 //! | `input` | the command line and pop-ups |
 //! | `panels`, `views` | the parts of the views, and the views |
 //! | `stage` | what a demo or a lesson shows in place of the views, with its state and its keys |
+//! | `picker` | the list of presets and lessons, from which the user starts another run |
 //! | `app` | the dashboard itself: snapshots and inputs in, frames and commands out |
 //! | [`terminal`] | runs the dashboard on a terminal and restores it at the end |
 //!
@@ -42,6 +43,7 @@ mod compat;
 mod input;
 mod keys;
 mod panels;
+mod picker;
 mod stage;
 mod state;
 mod style;
@@ -55,6 +57,7 @@ pub use app::options::{Options, has_column, tables};
 pub use app::{App, plain_text};
 pub use compat::*;
 pub use keys::{Gesture, Input, Key, KeyCode, KeyMap, key_table_markdown};
+pub use state::Switching;
 pub use state::time_zone::TimeZone;
 pub use style::glyphs::GlyphSet;
 pub use style::palette::ColorDepth;

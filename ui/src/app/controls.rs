@@ -70,12 +70,12 @@ impl App {
         let is_on_stage = self.is_on_stage();
 
         // The buttons of a story are beside its note, whatever the dashboard shows.
-        let has_story = mode != InputMode::Stage && (snapshot.stage.is_some() || snapshot.slide > 0);
+        let has_story = mode != InputMode::Stage && self.ui.has_steps();
         let story = has_story.then_some([Action::PreviousStep, Action::NextStep, Action::Autoplay]);
         self.keys.enabled(mode, snapshot).chain(story.into_iter().flatten()).filter(move |action| match *action {
             Action::Show(view) => view.applies_to(snapshot) && mode != InputMode::View(view),
             Action::Stage | Action::Topology | Action::NextView => !is_on_stage,
-            Action::Undo => has_use(&self.ui, Action::Undo),
+            Action::Undo | Action::Presets => has_use(&self.ui, *action),
             _ => true,
         })
     }

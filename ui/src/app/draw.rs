@@ -60,6 +60,9 @@ impl App {
             poster: stage.map(ShownStage::poster),
             buf,
         };
+        if let Some(picker) = &mut self.picker {
+            return picker.draw(&mut ctx, area);
+        }
         if ctx.snapshot.nodes.is_empty() {
             return frame.draw_starting(&mut ctx, area);
         }

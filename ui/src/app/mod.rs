@@ -24,9 +24,10 @@ mod story;
 use crate::input::outcome::Outcome;
 use crate::input::popup::PopUp;
 use crate::keys::KeyMap;
+use crate::picker::Picker;
 use crate::stage::StageState;
 use crate::state::location::{Overlay, Screen};
-use crate::state::{Hit, UiState};
+use crate::state::{Hit, Switching, UiState};
 use crate::style::glyphs::Glyphs;
 use crate::style::theme::Theme;
 use crate::view_id::ViewId;
@@ -40,6 +41,7 @@ use handlers::typing::Typing;
 use notices::Notices;
 use options::Options;
 use ratatui::layout::Rect;
+use rumormill_scenario::preset::gallery::Choice;
 use rumormill_scenario::state::model::{RunCommand, RunSnapshot, Snapshot, UserCommand};
 use std::sync::Arc;
 use std::time::Duration;
@@ -60,6 +62,8 @@ pub struct App {
     playback: Playback,
     typing: Typing,
     popup: Option<PopUp>,
+    /// It covers the whole screen, while the run goes on behind it.
+    picker: Option<Picker>,
     notices: Notices,
     story: Story,
     failures: Failures,
@@ -88,6 +92,17 @@ impl App {
             ui,
             ..Self::default()
         }
+    }
+
+    /// Says whether the program can start what the user picks. It then has to ask for the [`choice`](Self::choice) after each input.
+    pub fn set_switching(&mut self, switching: Switching) {
+        self.ui.switching = switching;
+        self.picker = (switching == Switching::BeforeFirstRun).then(|| Picker::new(&self.ui));
+    }
+
+    /// What the user has picked in place of this run.
+    pub fn choice(&self) -> Option<Choice> {
+        self.picker.as_ref()?.choice()
     }
 
     /// Chooses the colors that suit the terminal's background.
@@ -150,13 +165,14 @@ impl App {
         self.notices.replace_all(halt.message(&self.ui.snapshot, &self.keys, self.glyphs.set));
     }
 
-    /// Whether a pop-up or a text input is open.
+    /// Whether a pop-up, the picker or a text input is open.
     fn is_asking(&self) -> bool {
-        self.popup.is_some() || self.typing.is_active() || self.stage.is_asking()
+        self.popup.is_some() || self.picker.is_some() || self.typing.is_active() || self.stage.is_asking()
     }
 
     /// Lets time pass on the screen, for what moves there. Returns whether the screen changes.
     pub fn animate(&mut self, by: Duration) -> bool {
+        self.playback.pass_time(by);
         let has_advanced = self.advance_autoplay(by);
         let has_mined = self.stage.animate(by, &self.ui);
         let has_spread = self.shows_movement() && self.ui.spread.advance(&self.ui.snapshot, by);
@@ -181,7 +197,8 @@ impl App {
 
     /// Only the topology moves, which is in the first view.
     fn shows_movement(&self) -> bool {
-        self.ui.view() == ViewId::Cluster && !self.ui.location.shows(Overlay::Help) && !self.playback.is_frozen()
+        let is_covered = self.ui.location.shows(Overlay::Help) || self.picker.is_some();
+        self.ui.view() == ViewId::Cluster && !is_covered && !self.playback.is_frozen()
     }
 
     /// Whether the picture stands still at a note until somebody goes on.

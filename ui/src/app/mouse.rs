@@ -11,6 +11,9 @@ const WHEEL_ROWS: usize = 3;
 
 impl App {
     pub(super) fn click(&mut self, position: (u16, u16)) -> Option<RunCommand> {
+        if self.picker.is_some() {
+            return self.click_over_picker(position);
+        }
         if self.ui.location.shows(Overlay::Menu) {
             return self.click_over_menu(position);
         }
@@ -47,6 +50,15 @@ impl App {
             Hit::Row(row) => self.pages.view(&self.ui).select(&mut self.ui, row),
             Hit::Problem(position) => self.pages.problems.select(position, &self.ui),
             Hit::Action(_) | Hit::Field(_) | Hit::Panel(_) | Hit::Entry(_) | Hit::Menu => {}
+        }
+        None
+    }
+
+    fn click_over_picker(&mut self, position: (u16, u16)) -> Option<RunCommand> {
+        match self.hit_at(position, |_| true)? {
+            Hit::Row(row) => self.picker.as_mut()?.select(row),
+            Hit::Action(action) => return self.act(action),
+            _ => {}
         }
         None
     }
@@ -98,7 +110,7 @@ impl App {
 
     /// Scrolls the panel under the mouse.
     pub(super) fn scroll_panel(&mut self, position: (u16, u16), action: Action) {
-        if self.is_asking() {
+        if self.is_asking() && self.picker.is_none() {
             return;
         }
         self.focus_at(position);

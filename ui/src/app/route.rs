@@ -15,11 +15,12 @@ use crate::input::outcome::Outcome;
 use crate::keys::{Action, Gesture, Input, InputMode, Key, KeyCode};
 use crate::panels::menu::{Menu, entries};
 use crate::panels::problems::Problems;
+use crate::picker::Picker;
 use crate::stage;
-use crate::state::UiState;
 use crate::state::location::{Location, Overlay, Screen};
+use crate::state::{Switching, UiState};
 use crate::view_id::ViewId;
-use rumormill_scenario::state::model::RunCommand;
+use rumormill_scenario::state::model::{RunCommand, UserCommand};
 
 impl App {
     /// Handles whatever the user does. Returns the command that the run has to carry out, if any.
@@ -63,7 +64,9 @@ impl App {
 
     /// The topmost thing on the screen decides which keys work.
     pub(super) fn input_mode(&self) -> InputMode {
-        if let Some(popup) = &self.popup {
+        if let Some(picker) = &self.picker {
+            picker.mode()
+        } else if let Some(popup) = &self.popup {
             if popup.takes_text() { InputMode::Form } else { InputMode::PopUp }
         } else if let Some(mode) = self.typing.mode() {
             mode
@@ -88,7 +91,7 @@ impl App {
 
         let is_text = character.is_some() && mode.takes_text();
         if !is_text && let Some(action) = self.keys.lookup(key, mode, &self.ui.snapshot) {
-            return self.act(action);
+            return if self.is_meant_for_previous_slide(action) { None } else { self.act(action) };
         }
 
         self.notices.dismiss();
@@ -96,6 +99,11 @@ impl App {
             self.notices.message = self.keys.unavailable(key, mode, &self.ui.snapshot);
         }
         self.type_char(character?)
+    }
+
+    /// Programs with the methods of earlier releases may never let time pass, so all their keys count.
+    fn is_meant_for_previous_slide(&self, action: Action) -> bool {
+        action == Action::NextStep && self.playback.has_unread_slide() && !self.ui.play.is_limited
     }
 
     fn type_char(&mut self, character: char) -> Option<RunCommand> {
@@ -108,6 +116,11 @@ impl App {
     }
 
     fn insert(&mut self, text: &str) -> Option<RunCommand> {
+        if let Some(picker) = &mut self.picker {
+            picker.insert(text);
+            return None;
+        }
+
         let outcome = match self.stage.insert(text, self.input_mode()) {
             Some(outcome) => {
                 self.playback.stop_autoplay();
@@ -148,7 +161,12 @@ impl App {
     }
 
     pub(super) fn perform(&mut self, action: Action) -> Option<RunCommand> {
-        let outcome = if self.ui.location.shows(Overlay::Problems) {
+        let outcome = if let Some(picker) = &mut self.picker {
+            match picker.perform(action) {
+                Outcome::Back => self.close_picker(),
+                outcome => outcome,
+            }
+        } else if self.ui.location.shows(Overlay::Problems) {
             self.route_over_problems(action)
         } else if self.ui.location.shows(Overlay::Menu) {
             self.route_over_menu(action)
@@ -199,8 +217,28 @@ impl App {
                 ui.location.cover(Overlay::Menu);
                 Outcome::Nothing
             }
+            Handler::Picker => self.open_picker(),
             Handler::Nobody => Outcome::Nothing,
         }
+    }
+
+    fn open_picker(&mut self) -> Outcome {
+        match self.ui.switching {
+            Switching::Unsupported => Outcome::rejected("presets: only on the dashboard of `rumormill cluster`"),
+            Switching::Refused(reason) => Outcome::rejected(reason),
+            Switching::Allowed | Switching::BeforeFirstRun => {
+                self.picker = Some(Picker::new(&self.ui));
+                Outcome::Nothing
+            }
+        }
+    }
+
+    fn close_picker(&mut self) -> Outcome {
+        if self.ui.switching == Switching::BeforeFirstRun {
+            return Outcome::Send(UserCommand::Quit);
+        }
+        self.picker = None;
+        Outcome::Nothing
     }
 
     fn route_over_problems(&mut self, action: Action) -> Outcome {

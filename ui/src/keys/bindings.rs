@@ -198,6 +198,7 @@ pub(crate) fn main_actions(mode: InputMode, snapshot: &Snapshot, shows_diagram: 
             SeekBack,
             SeekForward,
             NextPanel,
+            Presets,
             Help,
             Quit,
         ],
@@ -482,6 +483,7 @@ static TABLE: &[KeyBinding] = &[
         .requires(Requires::CopiedBlocks)
         .help("Edits the selected block's payment. Esc restores all blocks"),
     stage(Action::Remine, "mine", &[ch('m')]).requires(Requires::CopiedBlocks).help("Mines the selected block again"),
+    bind(Action::Presets, "presets", &[ch('O')]).help("Opens the list of presets and lessons, to start another one"),
     hint(Action::Help, "help", &[ch('?')]).help("Lists this view's keys. Press again for all keys and a glossary"),
     bind(Action::Redraw, "redraw", &[ctrl('l')]).help("Redraws the screen"),
     bind(Action::Suspend, "suspend", &[ctrl('z')])

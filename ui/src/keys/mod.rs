@@ -158,12 +158,20 @@ pub(crate) enum Action {
     /// Stops or starts the selected node's mining.
     Mining,
     AllMining,
+    /// Opens or closes the picker.
+    Presets,
 }
 
 impl Action {
     /// The name in the configuration: `page-up`, or for a view its name.
     pub(crate) fn name(self) -> String {
         if let Self::Show(view) = self { view.name().to_lowercase() } else { self.into_str().to_owned() }
+    }
+
+    const fn works_in_picker(self) -> bool {
+        use Action::*;
+        let moves = matches!(self, Up | Down | PageUp | PageDown | HalfPageUp | HalfPageDown | First | Last | Home | End);
+        moves || matches!(self, Enter | Back | Filter | Presets | Quit)
     }
 
     /// These are enough for a text whose cursor stays at its end.
@@ -316,6 +324,7 @@ pub(crate) enum InputMode {
     PopUp,
     /// A pop-up in which a text is selected.
     Form,
+    Picker,
 }
 
 impl InputMode {
@@ -342,6 +351,7 @@ impl KeyBinding {
             (Scope::Stage, InputMode::HashedText) => matches!(self.action, Action::PreviousStep | Action::NextStep),
             (Scope::Input, InputMode::HashedText) => self.action != Action::Accept,
             (Scope::Text, InputMode::HashedText) => self.action.erases_backward(),
+            (Scope::Everywhere | Scope::Views(_), InputMode::Picker) => self.action.works_in_picker(),
             (Scope::Views(views), InputMode::View(view)) => views.contains(&view),
             (Scope::Views(views), InputMode::Stage) => views.contains(&ViewId::Cluster),
             _ => false,

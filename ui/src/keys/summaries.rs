@@ -47,6 +47,7 @@ impl KeyBinding {
             NextLevel => "log level",
             NextKind => "choose kinds",
             Diagram => "diagram or list",
+            Presets => "open another preset",
             Describe => "about this run",
             PreviousStep | NextStep => "previous, next step",
             EditPayment => "edit the payment",

@@ -7,7 +7,7 @@ use crate::input::popup::PopUp;
 use crate::keys::{Action, InputMode, KeyBinding, main_actions};
 use crate::state::input_line::InputLine;
 use crate::state::location::Overlay;
-use crate::state::{Hit, RenderContext, UiState};
+use crate::state::{Hit, RenderContext, Switching, UiState};
 use crate::view_id::ViewId;
 use ratatui::layout::Rect;
 use rumormill_scenario::state::diagnosis::ProblemGroup;
@@ -60,7 +60,9 @@ pub(crate) fn has_use(ui: &UiState, action: Action) -> bool {
         Action::NextNetwork => !ui.networks.list.is_empty(),
         Action::Describe => !snapshot.about.is_empty() || !snapshot.story.is_empty(),
         Action::Diagram => snapshot.sequence.is_some() && !(snapshot.is_chainless && ui.shows_diagram()),
-        Action::Autoplay => snapshot.controls.pause,
+        Action::PreviousStep | Action::NextStep => ui.has_steps(),
+        Action::Autoplay => snapshot.controls.pause && ui.has_steps(),
+        Action::Presets => ui.switching == Switching::Allowed,
         Action::NextCause => ui.shows_diagram(),
         Action::Pay | Action::Mine | Action::DoubleSpend | Action::HashPower => !snapshot.is_chainless,
         Action::Spam => !ui.play.is_limited,
@@ -82,7 +84,7 @@ pub(crate) fn keys(ctx: &mut RenderContext<'_>, area: Rect, mode: InputMode, pop
     offered_keys(ctx, area, mode, popup, offer);
 }
 
-/// As many key hints as fit. Help and quit, the last two, take precedence.
+/// As many key hints as fit. The last two, usually help and quit, take precedence, and so does the picker before them.
 pub(crate) fn offered_keys(ctx: &mut RenderContext<'_>, area: Rect, mode: InputMode, popup: Option<&PopUp>, offer: Offer) {
     let (theme, set) = (ctx.theme, ctx.glyphs.set);
     let gap = if Size::of(ctx.buf.area) == Size::Full { 3 } else { 2 };
@@ -111,7 +113,8 @@ pub(crate) fn offered_keys(ctx: &mut RenderContext<'_>, area: Rect, mode: InputM
     };
     let mut room = usize::from(area.width).saturating_sub(1);
     let mut fits = vec![false; hints.len()];
-    for position in (0..hints.len()).rev().take(2).chain(0..hints.len()) {
+    let offers_picker = bindings.iter().any(|binding| binding.action == Action::Presets);
+    for position in (0..hints.len()).rev().take(2 + usize::from(offers_picker)).chain(0..hints.len()) {
         let columns = columns(hints[position]);
         // The last hint needs no gap behind it.
         if !fits[position] && columns <= room + gap {

@@ -27,6 +27,7 @@ const USUAL_KEYS: Offer = Offer {
         Pause,
         SeekBack,
         SeekForward,
+        Presets,
         Help,
         Quit,
     ]),
@@ -97,19 +98,14 @@ impl<'a> ShownStage<'a> {
         panels::draw(ctx, page, self.stage, self.state);
     }
 
-    /// Draws what the note names and no panel has shown, or else what to watch next. Returns false if there is neither.
+    /// Draws what the note names and no panel has shown, or else what comes next. Returns false if there is neither.
     pub(crate) fn draw_remark(self, ctx: &mut RenderContext<'_>, line: Rect, draws_notes: bool) -> bool {
         if !ctx.ui.location.shows(Overlay::Help) && !ctx.spotlight.missing().is_empty() {
             leftovers::draw(ctx, line);
             return true;
         }
 
-        let has_ended = self.stage.end.is_some() && self.pacing.is_waiting;
-        // A browser page offers it as a link.
-        let offers_sequel = has_ended && self.stage.sequel.is_some() && draws_notes;
-        if offers_sequel {
-            head::draw_sequel(ctx, layout::inset(line), self.stage);
-        }
-        offers_sequel
+        // A browser page says this beside its own note.
+        draws_notes && head::draw_outlook(ctx, layout::inset(line), self.stage, self.pacing)
     }
 }

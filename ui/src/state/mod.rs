@@ -85,8 +85,23 @@ pub(crate) struct UiState {
     pub peer_room: Room,
     pub networks: Networks,
     pub time_zone: TimeZone,
+    pub switching: Switching,
     /// The totals and the messages by kind when the counters were reset.
     counted_before: Option<(Totals, Vec<MessageCount>)>,
+}
+
+/// Whether the user can leave the run for another preset.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Switching {
+    /// The program doesn't run a cluster, so the picker isn't offered.
+    #[default]
+    Unsupported,
+    Allowed,
+    /// The user is told this reason.
+    Refused(&'static str),
+    /// The dashboard opens with the picker, and has nothing behind it.
+    BeforeFirstRun,
 }
 
 /// What the user has done to the run, and what has come of it.
@@ -291,6 +306,11 @@ impl UiState {
             Screen::Stage => self.snapshot.stage.as_deref(),
             _ => None,
         }
+    }
+
+    /// Whether the run has notes to go from one to the next.
+    pub(crate) fn has_steps(&self) -> bool {
+        self.snapshot.slide > 0 || self.snapshot.stage.as_deref().is_some_and(Stage::has_steps)
     }
 
     /// Which keys the open screen has.

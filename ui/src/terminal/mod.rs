@@ -7,6 +7,7 @@ mod keyboard;
 use crate::app::App;
 use crate::app::options::Options;
 use crate::keys::{Action, Gesture};
+use crate::state::Switching;
 use crate::style::palette::ColorDepth;
 use crate::style::theme::ThemeName;
 use keyboard::Keyboard;
@@ -16,6 +17,7 @@ use ratatui::crossterm::event::{DisableBracketedPaste, DisableMouseCapture, Enab
 use ratatui::crossterm::style::force_color_output;
 use ratatui::crossterm::{cursor, execute, queue, terminal};
 use ratatui::layout::Rect;
+use rumormill_scenario::preset::gallery::Choice;
 use rumormill_scenario::state::model::{RunCommand, RunSnapshot, Snapshot, UserCommand};
 use std::env;
 use std::io::{self, IsTerminal as _, Write as _};
@@ -117,17 +119,22 @@ fn enter(has_mouse: bool) -> io::Result<()> {
 /// [`UserCommand::Quit`] last. `on_suspend` is called when the user presses Ctrl-Z, with the terminal restored. It has to raise
 /// SIGTSTP and returns when the process continues. If that is in the background, the dashboard waits until it is in the foreground.
 ///
+/// Returns what the user has picked in place of this run, if `switching` allows that. The terminal is then left as it is, for the next
+/// call, so that the shell doesn't flash by.
+///
 /// # Errors
 /// If standard input or output is not a terminal, or if the terminal is closed or fails.
 pub fn show(
     options: Options,
+    switching: Switching,
     mut latest: impl FnMut() -> Option<RunSnapshot>,
     should_stop: &AtomicBool,
     mut on_command: impl FnMut(RunCommand),
     mut on_suspend: impl FnMut(),
-) -> io::Result<()> {
+) -> io::Result<Option<Choice>> {
     let respond = App::respond;
-    open(options, Host { latest: &mut latest, should_stop, respond, on_command: &mut on_command, on_suspend: &mut on_suspend })
+    let host = Host { latest: &mut latest, should_stop, respond, on_command: &mut on_command, on_suspend: &mut on_suspend };
+    open(options, switching, host)
 }
 
 /// [`show`] for a program that can only carry out a [`UserCommand`]. The user isn't offered the other actions.
@@ -148,10 +155,11 @@ pub fn run(
         }
     };
     let latest = &mut || latest().map(RunSnapshot::from);
-    open(options, Host { latest, should_stop, respond, on_command, on_suspend: &mut on_suspend })
+    open(options, Switching::Unsupported, Host { latest, should_stop, respond, on_command, on_suspend: &mut on_suspend })?;
+    Ok(())
 }
 
-fn open(options: Options, host: Host<'_>) -> io::Result<()> {
+fn open(options: Options, switching: Switching, host: Host<'_>) -> io::Result<Option<Choice>> {
     if !io::stdout().is_terminal() || !io::stdin().is_terminal() {
         return Err(io::Error::new(
             io::ErrorKind::Unsupported,
@@ -162,8 +170,10 @@ fn open(options: Options, host: Host<'_>) -> io::Result<()> {
     if options.theme != ThemeName::Mono {
         force_color_output(true);
     }
-    let result = Dashboard::open(options, host).and_then(Dashboard::run);
-    restore_terminal();
+    let result = Dashboard::open(options, switching, host).and_then(Dashboard::run);
+    if !matches!(result, Ok(Some(_))) {
+        restore_terminal();
+    }
     if result.is_err() {
         // Operations on a closed terminal fail with various errors.
         check_terminal()?;
@@ -203,13 +213,15 @@ struct Dashboard<'a> {
 }
 
 impl<'a> Dashboard<'a> {
-    fn open(options: Options, host: Host<'a>) -> io::Result<Self> {
-        enter(options.mouse)?;
+    fn open(options: Options, switching: Switching, host: Host<'a>) -> io::Result<Self> {
+        if !ACTIVE.load(Ordering::SeqCst) {
+            enter(options.mouse)?;
+        }
         let mut keyboard = Keyboard::open()?;
         let inputs = if background::ask(&options)? { keyboard.await_background()? } else { Vec::new() };
         let adapts_theme = options.theme == ThemeName::Default && options.colors != ColorDepth::Sixteen;
 
-        Ok(Self {
+        let mut dashboard = Self {
             host,
             screen: ManuallyDrop::new(Terminal::new(CrosstermBackend::new(io::stdout()))?),
             size: CLEAR,
@@ -223,10 +235,12 @@ impl<'a> Dashboard<'a> {
             last_input: Instant::now(),
             last_animation: Instant::now(),
             app: App::new(options),
-        })
+        };
+        dashboard.app.set_switching(switching);
+        Ok(dashboard)
     }
 
-    fn run(mut self) -> io::Result<()> {
+    fn run(mut self) -> io::Result<Option<Choice>> {
         while ACTIVE.load(Ordering::SeqCst) && !self.host.should_stop.load(Ordering::Relaxed) {
             self.update();
             check_terminal()?;
@@ -236,27 +250,36 @@ impl<'a> Dashboard<'a> {
             self.draw_if_due()?;
 
             self.await_inputs()?;
+            self.pass_time();
             for input in std::mem::take(&mut self.inputs) {
                 if self.handle(&input)?.is_break() {
-                    return Ok(());
+                    return Ok(None);
+                }
+                if let Some(choice) = self.app.choice() {
+                    // This frame stays until the next run has a dashboard.
+                    self.draw()?;
+                    return Ok(Some(choice));
                 }
             }
         }
-        Ok(())
+        Ok(None)
     }
 
-    /// Gives the app what changes without the user: the run, the time, and the terminal's background.
-    fn update(&mut self) {
-        if let Some(snapshot) = (self.host.latest)() {
-            self.needs_redraw |= self.app.set_run_snapshot(snapshot);
-        }
-
+    /// It follows each wait, so that the app knows when a key was pressed, and a snapshot isn't charged with the time before it.
+    fn pass_time(&mut self) {
         if self.last_animation.elapsed() >= ANIMATION_FRAME {
             self.needs_redraw |= self.app.animate(self.last_animation.elapsed());
             self.last_animation = Instant::now();
         }
         if let Some(command) = self.app.take_due_command() {
             (self.host.on_command)(command.into());
+        }
+    }
+
+    /// Gives the app what changes without the user: the run, and the terminal's background.
+    fn update(&mut self) {
+        if let Some(snapshot) = (self.host.latest)() {
+            self.needs_redraw |= self.app.set_run_snapshot(snapshot);
         }
 
         if let Some(background) = self.keyboard.take_background()
@@ -293,7 +316,10 @@ impl<'a> Dashboard<'a> {
         if !self.needs_redraw || !self.until_next_frame().is_zero() {
             return Ok(());
         }
+        self.draw()
+    }
 
+    fn draw(&mut self) -> io::Result<()> {
         // The terminal shows the frame only when it is complete.
         queue!(io::stdout(), terminal::BeginSynchronizedUpdate)?;
         self.screen.draw(|frame| self.app.draw(frame.area(), frame.buffer_mut()))?;

@@ -42,6 +42,8 @@ pub(super) enum Handler {
     Problems,
     /// The same for the menu.
     Menu,
+    /// The same for the picker.
+    Picker,
     /// The action has had its effect before it is routed.
     Nobody,
 }
@@ -88,6 +90,7 @@ impl Handler {
             Confirm | Cancel | PreviousField | NextField | Decrease | Increase | DeleteCharacter => Self::PopUp,
             Problems => Self::Problems,
             Menu => Self::Menu,
+            Presets => Self::Picker,
 
             // The terminal carries out the first two, and `App::act` the third.
             Suspend | Redraw | Describe => Self::Nobody,

@@ -510,6 +510,11 @@ fn check_run_key(app: &mut App, action: Action) {
                 assert_eq!(app.ui.snapshot.network.as_deref(), Some(expected));
             }
         }
+        Action::Presets => {
+            app.set_switching(crate::Switching::Allowed);
+            act(app, action);
+            assert!(page(app).contains("What would you like to see?"));
+        }
         Action::Describe => {
             assert_eq!(act(app, action), None);
             assert!(app.notices.description(&app.ui).is_some());

@@ -13,6 +13,7 @@ mod picture;
 mod places;
 mod points;
 mod routes;
+mod siege;
 
 pub(super) use legend::draw_states;
 
@@ -82,6 +83,7 @@ impl Topology {
         let metric = Metric::VARIANTS[choice];
         let setting = if metric == Metric::Off { Setting::Alone } else { Setting::WithLabels };
         match Picture::choose(ctx, inside(ctx, area), setting) {
+            Picture::Siege(victim) => siege::draw(ctx, area, victim),
             Picture::Groups(boxes) => groups::draw(ctx, area, &boxes, colors.as_ref()),
             Picture::Graph(lines) => graph::draw(ctx, area, lines, metric, colors.as_ref()),
             Picture::Cells | Picture::Matrix | Picture::Paths => {

@@ -2,6 +2,7 @@
 //!
 //! | The network | Picture |
 //! |---|---|
+//! | is on a poster about an eclipsed node | That node, surrounded |
 //! | has groups, and no split runs through one of them | Boxes, with one line for all links between two of them |
 //! | is dense, and its table of nodes is beside it | A matrix |
 //! | has too many nodes for lines | On a poster the paths of a block, and otherwise a cell for each node |
@@ -11,7 +12,7 @@
 
 use super::groups::Boxes;
 use super::links::Lines;
-use super::matrix;
+use super::{matrix, siege};
 use crate::state::RenderContext;
 use ratatui::layout::Rect;
 use rumormill_scenario::state::model::{Layout, RunKind, Snapshot};
@@ -30,6 +31,8 @@ const WIDE_SCREEN: u16 = 120;
 const MIN_DRAWING: (u16, u16) = (12, 4);
 
 pub(super) enum Picture {
+    /// With the index of the eclipsed node.
+    Siege(u32),
     Groups(Boxes),
     Matrix,
     Paths,
@@ -49,6 +52,10 @@ pub(super) enum Setting {
 impl Picture {
     /// `inside` is the area within the frame.
     pub(super) fn choose(ctx: &RenderContext<'_>, inside: Rect, setting: Setting) -> Self {
+        if let Some(victim) = siege::victim(ctx, inside) {
+            return Self::Siege(victim);
+        }
+
         let is_dense = ctx.ui.density.is_dense();
         let is_poster = ctx.poster.is_some();
         let wants_matrix = is_dense || displaces_bandwidth(ctx);

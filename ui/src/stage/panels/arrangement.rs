@@ -10,6 +10,8 @@ const MAX_PANELS: usize = 3;
 const MAX_FIGURES: usize = 4;
 /// With fewer columns, two panels beside each other and a third below them are too much to take in.
 const ROOM_FOR_THREE: u16 = 100;
+/// With fewer columns, this is a phone, where only the top of the page is in view without scrolling.
+const WIDER_THAN_PHONE: u16 = 80;
 /// The percentage of a row that figures take beside another panel.
 const FIGURES_SHARE: u16 = 36;
 
@@ -117,6 +119,10 @@ pub(super) fn arrange(stage: &Stage, area: Rect, size: Size) -> Vec<(StagePanel,
         slots.push(Slot { panel, need: Need::of(panel.kind(), is_main, stage, size), priority });
     }
 
+    if area.width < WIDER_THAN_PHONE {
+        slots.sort_by_key(|slot| slot.priority != Priority::Main);
+    }
+
     while slots.len() > 1 {
         if let Some(areas) = shapes(&slots, area.width).iter().find_map(|rows| place(rows, area)) {
             return areas;
@@ -215,7 +221,7 @@ mod tests {
     fn other_panels_give_way_to_the_main_one() {
         let all = [Network, Figures, Chain];
         assert_eq!(kinds(&all, None, LARGE), all);
-        assert_eq!(kinds(&all, None, PHONE), all);
+        assert_eq!(kinds(&all, None, PHONE), [Chain, Network, Figures], "the main panel is in view without scrolling");
         assert_eq!(kinds(&all, None, PROJECTOR), [Figures, Chain]);
         assert_eq!(kinds(&all, Some(Network), PROJECTOR), [Network]);
         assert_eq!(kinds(&all, Some(Curve), PROJECTOR), [Figures, Chain], "a panel that isn't there can't be the main one");

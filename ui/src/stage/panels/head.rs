@@ -5,8 +5,9 @@ use crate::canvas::line_writer::{width, wrap};
 use crate::keys::Action;
 use crate::panels::header;
 use crate::state::pacing::{Approach, Pacing};
-use crate::state::{Hit, RenderContext};
+use crate::state::{Hit, RenderContext, Switching};
 use ratatui::layout::Rect;
+use ratatui::style::Style;
 use rumormill_scenario::preset::{Sequel, Stage};
 use rumormill_scenario::values::format;
 
@@ -17,6 +18,8 @@ const MAX_DOTS: u32 = 12;
 const ROOM_FOR_DOTS: u16 = 90;
 /// Columns of a long note. The panels keep still as long as notes are no longer.
 const USUAL_NOTE: usize = 180;
+/// Rows of a note: one for its time, and one for its button.
+const MIN_ROWS: usize = 2;
 /// Rows of the screen from which the note has a margin.
 const ROOM_FOR_MARGIN: u16 = 36;
 /// Columns left of a note, for its bar, and right of it, for its button or its time.
@@ -67,7 +70,8 @@ struct NoteLayout<'a> {
     card: Rect,
     text: Rect,
     lines: Vec<&'a str>,
-    /// One row at its lower right.
+    /// One row at its upper right, and one at its lower right.
+    time: Rect,
     corner: Rect,
     /// What is left for the panels.
     rest: Rect,
@@ -77,7 +81,7 @@ impl<'a> NoteLayout<'a> {
     /// `margin` is the number of empty rows on each side of the card, and inside it.
     fn new(note: &'a str, area: Rect, margin: u16) -> Self {
         let columns = usize::from(area.width.saturating_sub(2 + BAR + CORNER)).max(1);
-        let reserved = USUAL_NOTE.div_ceil(columns);
+        let reserved = USUAL_NOTE.div_ceil(columns).max(MIN_ROWS);
         let most = usize::from(area.height / 3);
         let mut lines = sentences(note, columns, reserved).unwrap_or_else(|| wrap(note, columns));
         lines.truncate(most);
@@ -87,7 +91,7 @@ impl<'a> NoteLayout<'a> {
         let card = layout::inset(layout::top(layout::top(whole, margin).1, rows + 2 * margin).0);
         let inside = layout::left(layout::top(layout::top(card, margin).1, rows).0, BAR).1;
         let (text, side) = layout::left(inside, inside.width.saturating_sub(CORNER));
-        Self { card, text, lines, corner: layout::bottom(side, 1).1, rest }
+        Self { card, text, lines, time: layout::top(side, 1).0, corner: layout::bottom(side, 1).1, rest }
     }
 }
 
@@ -95,30 +99,30 @@ impl<'a> NoteLayout<'a> {
 pub(crate) fn note(ctx: &mut RenderContext<'_>, area: Rect, stage: &Stage, pacing: Pacing) -> Rect {
     let theme = ctx.theme;
     let snapshot = ctx.snapshot;
-    let description = if stage.has_introduction { "" } else { snapshot.about.as_str() };
-    let text = snapshot.note().map_or(description, |(_, note)| note);
+    let text = snapshot.note().map_or_else(|| stage.first_words(&snapshot.about), |(_, note)| note);
     let place = NoteLayout::new(text, area, u16::from(ctx.buf.area.height >= ROOM_FOR_MARGIN));
 
+    // The reason for leaving the script stays true.
+    let is_past = pacing.approach.is_some() && !stage.is_off_script;
+    let bar_style = match stage.is_off_script {
+        true => theme.warn,
+        false if is_past => theme.border,
+        false => theme.accent,
+    };
     let bar = ctx.glyphs.set.choose("▌", "|");
     for row in place.card.rows() {
-        ctx.line(row).put(bar, if stage.is_off_script { theme.warn } else { theme.accent });
+        ctx.line(row).put(bar, bar_style);
     }
 
-    // The reason for leaving the script stays true.
-    let approach = if stage.is_off_script { None } else { pacing.approach };
-    if let Some(approach) = approach {
-        draw_approach(ctx, place.text, stage, approach);
-    } else {
-        for (row, line) in place.text.rows().zip(&place.lines) {
-            draw_line(ctx, row, line);
-        }
-        if !pacing.is_waiting
-            && let Some((at, _)) = snapshot.note()
-        {
-            // The picture has moved on since.
-            let time = format!("as of {}", format::minutes(at));
-            ctx.line(place.corner).right(CORNER.into(), &time, theme.label);
-        }
+    for (row, line) in place.text.rows().zip(&place.lines) {
+        draw_line(ctx, row, line, if is_past { theme.label } else { theme.title });
+    }
+    if !pacing.is_waiting
+        && let Some((at, _)) = snapshot.note()
+    {
+        // The picture has moved on since.
+        let time = format!("as of {}", format::minutes(at));
+        ctx.line(place.time).right(CORNER.into(), &time, theme.label);
     }
     if theme.has_palette {
         ctx.highlight_row(place.card);
@@ -145,9 +149,9 @@ fn effect_of_next(stage: &Stage, pacing: Pacing) -> Option<&'static str> {
 }
 
 /// Writes a line of a note, and underlines what stands out in the picture.
-fn draw_line(ctx: &mut RenderContext<'_>, row: Rect, line: &str) {
+fn draw_line(ctx: &mut RenderContext<'_>, row: Rect, line: &str, style: Style) {
     let theme = ctx.theme;
-    ctx.line(row).put(line, theme.title);
+    ctx.line(row).put(line, style);
     for mention in ctx.spotlight.mentions() {
         for start in places_of(&mention.text, line) {
             ctx.line(row).skip(width(&line[..start])).put(&mention.text, theme.accent.bold().underlined());
@@ -168,38 +172,48 @@ fn places_of(words: &str, line: &str) -> Vec<usize> {
     places
 }
 
-/// Takes the place of a note from which the presenter has gone on.
-fn draw_approach(ctx: &mut RenderContext<'_>, area: Rect, stage: &Stage, approach: Approach) {
+/// Says what comes after the note: the next step, or the next story. Returns false if there is nothing to say.
+pub(crate) fn draw_outlook(ctx: &mut RenderContext<'_>, line: Rect, stage: &Stage, pacing: Pacing) -> bool {
     let theme = ctx.theme;
-    let second_row = layout::row(area, 1);
-    if stage.end.is_some() {
-        ctx.line(area).put("The story is over, and the network keeps running.", theme.label);
-        return draw_sequel(ctx, second_row, stage);
+    if stage.is_over() {
+        return draw_sequel(ctx, line, stage);
     }
 
-    if approach == Approach::Skipping {
-        ctx.line(area).put("Skipping ahead to the next step.", theme.label);
-    } else {
-        ctx.line(area).put("Playing on to the next step.", theme.label);
-        if let Some(key) = ctx.key_label(Action::NextStep) {
-            ctx.line(second_row).put("Press ", theme.label).put(&key, theme.title).put(" again to skip ahead.", theme.label);
+    let key = ctx.key_label(Action::NextStep);
+    let mut writer = ctx.line(line);
+    match (pacing.approach, key) {
+        (None, _) => return false,
+        (Some(Approach::Skipping), _) => writer.put("Skipping ahead to the next step.", theme.label),
+        (Some(Approach::Playing), None) => writer.put("Playing on.", theme.label),
+        (Some(Approach::Playing), Some(key)) => {
+            writer.put("Playing on. Press ", theme.label).put(&key, theme.title).put(" again to skip ahead.", theme.label)
         }
-    }
+    };
+    true
 }
 
-/// Offers the demo or the lesson that follows this one.
-pub(crate) fn draw_sequel(ctx: &mut RenderContext<'_>, area: Rect, stage: &Stage) {
-    let Some(sequel) = &stage.sequel else { return };
+/// Offers the demo or the lesson that follows this one. Returns false if there is none.
+fn draw_sequel(ctx: &mut RenderContext<'_>, area: Rect, stage: &Stage) -> bool {
+    let Some(sequel) = &stage.sequel else { return false };
     let theme = ctx.theme;
     let label = if matches!(sequel, Sequel::Demo(_)) { "Next demo: " } else { "Next lesson: " };
+    let picker_key = if ctx.ui.switching == Switching::Allowed { ctx.key_label(Action::Presets) } else { None };
 
     let mut writer = ctx.line(area);
-    writer.put(label, theme.text).put(&sequel.command(), theme.accent.bold());
+    writer.put(label, theme.text);
+    match sequel.choice().zip(picker_key) {
+        Some((choice, key)) => {
+            writer.put(&choice.name(), theme.accent.bold()).put(". Press ", theme.text).put(&key, theme.title);
+            writer.put(" to start it, or to pick another.", theme.text);
+        }
+        None => _ = writer.put(&sequel.command(), theme.accent.bold()),
+    }
     if let Some(summary) = sequel.summary()
         && GAP + width(summary) <= writer.room()
     {
         writer.skip(GAP).put(summary, theme.label);
     }
+    true
 }
 
 /// The lines of a text if they can break between its sentences, which reads best.

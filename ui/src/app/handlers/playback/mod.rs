@@ -26,6 +26,9 @@ use rumormill_scenario::state::model::{ClockMode, RunSnapshot, Snapshot, UserCom
 use slides::{Autoplay, Slides};
 use std::time::Duration;
 
+/// Nobody reacts to a new slide this fast, so a key within this time was meant to get there.
+const REACTION_TIME: Duration = Duration::from_millis(400);
+
 #[derive(Default)]
 pub(crate) struct Playback {
     slides: Slides,
@@ -37,6 +40,8 @@ pub(crate) struct Playback {
     requests: Requests,
     /// The slide from which the presenter has gone on, and how, until the next one is there.
     leaving: Option<(u32, Approach)>,
+    /// The latest slide, and for how long it has been there.
+    arrived: (u32, Duration),
 }
 
 impl Playback {
@@ -47,6 +52,9 @@ impl Playback {
     /// Keeps the latest snapshot. Returns the one to show now, unless the screen stands still.
     pub(crate) fn receive(&mut self, latest: RunSnapshot) -> Option<RunSnapshot> {
         self.leaving.take_if(|(slide, _)| *slide != latest.slide);
+        if self.arrived.0 != latest.slide {
+            self.arrived = (latest.slide, Duration::ZERO);
+        }
         self.slides.add(&latest);
         let due = self.moments.add(latest);
         if self.slides.is_in_past() {
@@ -57,6 +65,16 @@ impl Playback {
             return None;
         }
         Some(due)
+    }
+
+    pub(crate) const fn pass_time(&mut self, by: Duration) {
+        self.arrived.1 = self.arrived.1.saturating_add(by);
+    }
+
+    /// Whether the slide on the screen has only just arrived.
+    pub(crate) fn has_unread_slide(&self) -> bool {
+        let (slide, age) = self.arrived;
+        slide > 0 && age < REACTION_TIME && !self.slides.is_in_past()
     }
 
     /// Counts a snapshot that is shown.
@@ -80,6 +98,9 @@ impl Playback {
 
         let shown = &*ui.snapshot;
         match action {
+            Action::NextStep | Action::PreviousStep | Action::Autoplay if !ui.has_steps() => {
+                Outcome::rejected("this preset has no steps, so just watch it")
+            }
             Action::NextStep => self.next_slide(ui),
             Action::PreviousStep => self.previous_slide(ui),
             Action::Autoplay => self.toggle_autoplay(ui),

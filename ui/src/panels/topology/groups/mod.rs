@@ -1,5 +1,6 @@
 //! A network of groups as boxes. One line stands for all links between two groups, and says how many they are.
 
+mod arrivals;
 mod boxes;
 mod filling;
 
@@ -17,8 +18,7 @@ use ratatui::layout::{Position, Rect};
 use ratatui::widgets::{Block, Widget as _};
 use rumormill_node::shared_sort::SharedSort;
 use rumormill_node::small_map::SmallMap;
-use rumormill_scenario::preset::{StageFigure, Subject};
-use rumormill_scenario::state::model::{Direction, Hop, Reachability, Relay, Snapshot};
+use rumormill_scenario::state::model::{Direction, Reachability, Relay, Snapshot};
 use rumormill_scenario::values::format;
 
 /// With more lines, each has only its number.
@@ -79,6 +79,11 @@ impl Line {
 
 pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, boxes: &Boxes, colors: Option<&Colors<'_>>) {
     let inside = ctx.frame(area, "Network", &super::note(ctx, area, colors));
+    let legend = layout::bottom(inside, 1).1;
+    if let Some(block) = arrivals::timed_block(ctx) {
+        return draw_arrivals(ctx, legend, boxes, block);
+    }
+
     let bundles = bundles(ctx, boxes);
     let is_poster = ctx.poster.is_some();
     let (lines, left_out) = lines(boxes, &bundles, is_poster);
@@ -98,13 +103,9 @@ pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, boxes: &Boxes, color
         }
     }
 
-    let timed = timed_block(ctx);
     for (position, group) in boxes.groups.iter().enumerate() {
         draw_box(ctx, group);
-        match timed {
-            Some(block) => draw_arrival(ctx, group, block),
-            None => draw_links_within(ctx, group, bundles.get(&(position, position))),
-        }
+        draw_links_within(ctx, group, bundles.get(&(position, position)));
     }
     draw_blocks(ctx, boxes, &lines);
     for Line { label: (place, text), .. } in &lines {
@@ -113,20 +114,28 @@ pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, boxes: &Boxes, color
     }
     points::draw(ctx, boxes.area, &boxes.places, colors);
 
-    let legend = layout::bottom(inside, 1).1;
     let kinds: Vec<Kind> = routes.iter().map(|(_, kind)| *kind).collect();
     let has_bare_numbers = lines.iter().any(|line| line.label.1.parse::<usize>().is_ok());
     match colors {
         Some(colors) => colors.draw_legend(ctx, legend),
-        None if timed.is_some() => {
-            let entry = (ctx.glyphs.message, ctx.theme.title, "when the last block had reached a whole box".to_owned());
-            legend::draw_entries(ctx, legend, &[entry]);
-        }
         None if has_bare_numbers => legend::draw(ctx, legend, Lines::Counted, &kinds),
         None if has_arrows => legend::draw(ctx, legend, Lines::Directed, &kinds),
         None => legend::draw(ctx, legend, Lines::All, &kinds),
     }
     ctx.mark_undrawn_links(left_out, "");
+}
+
+/// The route of a block takes the place of the links.
+fn draw_arrivals(ctx: &mut RenderContext<'_>, legend: Rect, boxes: &Boxes, block: &Relay) {
+    let arrows = arrivals::draw_route(ctx, boxes, block);
+    for group in &boxes.groups {
+        draw_box(ctx, group);
+        arrivals::draw_time(ctx, group, block);
+    }
+    points::draw(ctx, boxes.area, &boxes.places, None);
+
+    arrivals::draw_legend(ctx, legend);
+    ctx.mark_undrawn_links(ctx.snapshot.links.len().saturating_sub(arrows), "");
 }
 
 /// By the positions of two groups, the lower one first.
@@ -316,32 +325,6 @@ fn draw_box(ctx: &mut RenderContext<'_>, group: &Group) {
     let borders = layout::inset(group.frame);
     let title = title(ctx, group, borders.width.into());
     ctx.line(borders).put(&title, style.bold());
-}
-
-/// The last block, while a note says how long a typical one takes.
-fn timed_block<'a>(ctx: &RenderContext<'a>) -> Option<&'a Relay> {
-    if !ctx.spotlight.names(&Subject::Figure(StageFigure::Propagation)) {
-        return None;
-    }
-    ctx.ui.spread.last_block()
-}
-
-/// The lower border of a box says when all of its nodes had the block, or that one of them has mined it.
-fn draw_arrival(ctx: &mut RenderContext<'_>, group: &Group, block: &Relay) {
-    let snapshot = ctx.snapshot;
-    let mut hops: Vec<&Hop> = Vec::new();
-    for node in group.members.iter().filter_map(|member| snapshot.nodes.get(*member)) {
-        hops.extend(block.hops.iter().find(|hop| hop.node == node.index));
-    }
-
-    let text = match hops.iter().map(|hop| hop.after).max() {
-        _ if hops.iter().any(|hop| hop.from.is_none()) => "miner".to_owned(),
-        Some(after) if hops.len() == group.members.len() => format::millis(after),
-        _ => "not yet".to_owned(),
-    };
-    let text = format!(" {} {text} ", ctx.glyphs.message);
-    let style = ctx.theme.title;
-    ctx.line(layout::bottom(layout::inset(group.frame), 1).1).put(&text, style);
 }
 
 /// The lower border of a box says how many links its nodes have among themselves. Outside of a poster, their lines are enough.

@@ -185,6 +185,18 @@ fn rows(ctx: &RenderContext<'_>, stage: &Stage, node: Option<&Node>, figure: Sta
                 rows.push((peer.name.to_string(), peer.received_blocks, ctx.name_style(&peer.name)));
             }
         }
+        StageFigure::Power => {
+            let miners = ctx.snapshot.nodes.iter().filter_map(|node| Some((node, node.mining?.tries_per_second)));
+            let total: f64 = miners.clone().map(|(_, rate)| rate as f64).sum();
+            for (node, rate) in miners.filter(|(_, rate)| *rate > 0) {
+                rows.push((node.name.clone(), (rate as f64 / total * WHOLE as f64) as u64, ctx.name_style(&node.name)));
+            }
+        }
+        StageFigure::Miners => {
+            for (name, share) in stage.bars.get(&figure).into_iter().flatten() {
+                rows.push((name.clone(), *share, ctx.name_style(name)));
+            }
+        }
         _ => {
             for (label, value) in stage.bars.get(&figure).into_iter().flatten() {
                 let are_successes = figure == StageFigure::Attempts && rows.is_empty();

@@ -1,0 +1,124 @@
+//! The picker: the built-in presets and the lessons in their groups, from which the user chooses what to run next.
+//!
+//! This file has its state and its keys. `draw` fills the screen with it, and `preview` describes the selected entry.
+
+mod draw;
+mod preview;
+
+use crate::input::outcome::Outcome;
+use crate::keys::{Action, InputMode};
+use crate::state::UiState;
+use crate::state::input_line::InputLine;
+use crate::widgets::list::{Scroll, row_step};
+use preview::Preview;
+use rumormill_scenario::preset::gallery::{self, Choice, Group};
+use rumormill_scenario::state::model::UserCommand;
+
+/// Entries by which a page key moves.
+const PAGE: u16 = 10;
+
+pub(crate) struct Picker {
+    /// Only the entries that match the search.
+    groups: Vec<Group>,
+    /// `None` if there are none.
+    selected: Option<Choice>,
+    search: InputLine,
+    is_searching: bool,
+    /// The user has started the selected entry.
+    has_started: bool,
+    scroll: Scroll,
+    /// Of the entry that was drawn last. Reading a preset takes too long to do it for each frame.
+    preview: Option<Preview>,
+}
+
+impl Picker {
+    /// Opens on what follows the current story, so that going on takes one key.
+    pub(crate) fn new(ui: &UiState) -> Self {
+        let sequel = ui.snapshot.stage.as_ref().and_then(|stage| stage.sequel.as_ref()?.choice());
+        let mut picker = Self {
+            groups: Vec::new(),
+            selected: sequel,
+            search: InputLine::default(),
+            is_searching: false,
+            has_started: false,
+            scroll: Scroll::default(),
+            preview: None,
+        };
+        picker.apply_search();
+        picker
+    }
+
+    pub(crate) const fn mode(&self) -> InputMode {
+        if self.is_searching { InputMode::Filter } else { InputMode::Picker }
+    }
+
+    /// What the user has started.
+    pub(crate) const fn choice(&self) -> Option<Choice> {
+        if self.has_started { self.selected } else { None }
+    }
+
+    /// Returns [`Outcome::Back`] to be closed.
+    pub(crate) fn perform(&mut self, action: Action) -> Outcome {
+        if let Some(rows) = row_step(action, PAGE) {
+            self.step(rows);
+            return Outcome::Nothing;
+        }
+
+        match action {
+            Action::Quit => return Outcome::Send(UserCommand::Quit),
+            Action::Back | Action::Presets if self.search.text().is_empty() => return Outcome::Back,
+            Action::Back | Action::Presets | Action::CancelInput => {
+                self.search = InputLine::default();
+                self.is_searching = false;
+            }
+            Action::Enter => self.has_started = self.selected.is_some(),
+            Action::Home => self.select(0),
+            Action::End => self.select(usize::MAX),
+            Action::Filter => self.is_searching = true,
+            Action::Accept => self.is_searching = false,
+            _ => self.search.edit(action),
+        }
+        self.apply_search();
+        Outcome::Nothing
+    }
+
+    pub(crate) fn insert(&mut self, text: &str) {
+        if self.is_searching && self.search.insert(text) {
+            self.apply_search();
+        }
+    }
+
+    /// Selects the entry at this position among those that are listed, or else the last one.
+    pub(crate) fn select(&mut self, position: usize) {
+        self.selected = self.choices().take(position.saturating_add(1)).last();
+    }
+
+    fn step(&mut self, rows: isize) {
+        let position = self.choices().position(|choice| Some(choice) == self.selected).unwrap_or(0);
+        self.select(position.saturating_add_signed(rows));
+    }
+
+    fn choices(&self) -> impl Iterator<Item = Choice> {
+        self.groups.iter().flat_map(|group| group.choices.iter().copied())
+    }
+
+    fn apply_search(&mut self) {
+        let words = self.search.text().to_lowercase();
+        self.groups = gallery::groups();
+        for Group { title, choices, .. } in &mut self.groups {
+            choices.retain(|choice| is_match(*choice, title, &words));
+        }
+        self.groups.retain(|group| !group.choices.is_empty());
+
+        // Whoever types a whole name means that entry, even if the summary of another one has the word.
+        let named = self.choices().find(|choice| self.is_searching && choice.name() == words);
+        let kept = self.choices().find(|choice| Some(*choice) == self.selected);
+        self.selected = named.or(kept).or_else(|| self.choices().next());
+    }
+}
+
+/// `words` is in lower case.
+fn is_match(choice: Choice, group: &str, words: &str) -> bool {
+    let text = format!("{group} {} {}", choice.name(), choice.summary().unwrap_or_default()).to_lowercase();
+    words.split_whitespace().all(|word| text.contains(word))
+}
