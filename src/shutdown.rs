@@ -1,19 +1,22 @@
 //! The shutdown of a run: triggered by a signal, the dashboard, a closed pipe or a timeout, and observed by all threads.
 
 use crate::output::{stream, write_stderr};
+use rumormill_scenario::preset::gallery::Choice;
 use std::panic::PanicHookInfo;
 use std::process::ExitCode;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock};
 use tokio::sync::watch;
 
-/// Why a run ends. The first reason counts.
+/// Why a run ends. The first reason counts, except that any other one calls off a switch.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Reason {
     /// Ctrl-C, another signal, or `rumormill stop`.
     Signal,
     /// The user quit the dashboard.
     Quit,
+    /// They have picked something else to run.
+    Switch(Choice),
     /// The reader of standard output has closed the pipe.
     OutputClosed,
     TimeUp,
@@ -41,11 +44,12 @@ pub(crate) struct Shutdown {
     /// Set by the trigger, for threads that poll.
     pub flag: Arc<AtomicBool>,
     failure: Arc<OnceLock<String>>,
+    earlier_runs: Arc<AtomicU64>,
 }
 
 impl Shutdown {
     pub(crate) fn new() -> Self {
-        Self { reason: watch::Sender::new(None), flag: Arc::new(AtomicBool::new(false)), failure: Arc::default() }
+        Self { reason: watch::Sender::new(None), flag: Arc::default(), failure: Arc::default(), earlier_runs: Arc::default() }
     }
 
     pub(crate) fn trigger(&self, reason: Reason) {
@@ -53,8 +57,33 @@ impl Shutdown {
         if matches!(reason, Reason::Signal | Reason::Quit | Reason::DashboardFailed) {
             stream::hurry();
         }
-        self.reason.send_modify(|current| *current = current.or(Some(reason)));
-        self.flag.store(true, Ordering::Release);
+        self.reason.send_modify(|current| {
+            // A run that reaches its end while it is being left doesn't end the program.
+            let calls_off_switch = matches!(current, Some(Reason::Switch(_))) && reason != Reason::TimeUp;
+            if current.is_none() || calls_off_switch {
+                *current = Some(reason);
+            }
+            self.flag.store(true, Ordering::Release);
+        });
+    }
+
+    /// If the run has ended for a switch, returns what to run next, and can be triggered again.
+    pub(crate) fn begin_next_run(&self) -> Option<Choice> {
+        let mut next = None;
+        self.reason.send_modify(|current| {
+            if let Some(Reason::Switch(choice)) = *current {
+                next = Some(choice);
+                *current = None;
+                self.flag.store(false, Ordering::Release);
+                self.earlier_runs.fetch_add(1, Ordering::Relaxed);
+            }
+        });
+        next
+    }
+
+    /// The number of switches so far, by which a thread that outlasts the shutdown can tell that its run is gone.
+    pub(crate) fn earlier_runs(&self) -> u64 {
+        self.earlier_runs.load(Ordering::Relaxed)
     }
 
     /// Triggers the shutdown because of an error, whose cause is one line.
@@ -124,6 +153,21 @@ mod tests {
         shutdown.clone().trigger(Reason::Signal);
         assert!(shutdown.is_triggered());
         assert_eq!(shutdown.wait().await, Reason::Quit);
+    }
+
+    #[test]
+    fn signal_during_a_switch_ends_the_program() {
+        let switch = Reason::Switch(Choice::Lesson(1));
+        let shutdown = Shutdown::new();
+        shutdown.trigger(switch);
+        shutdown.trigger(Reason::TimeUp);
+        assert_eq!(shutdown.begin_next_run(), Some(Choice::Lesson(1)));
+        assert!(!shutdown.is_triggered());
+
+        shutdown.trigger(switch);
+        shutdown.trigger(Reason::Signal);
+        assert_eq!(shutdown.begin_next_run(), None);
+        assert_eq!(shutdown.reason(), Some(Reason::Signal));
     }
 
     /// Runs the test below in its own process, because the hook is global and other tests panic on purpose.

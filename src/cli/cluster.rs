@@ -18,6 +18,7 @@ use crate::study;
 use crate::study::seed_list::Seeds;
 use crate::study::seeds::SeedSearch;
 use crate::study::shrink::Shrink;
+use clap::{Args as _, FromArgMatches as _};
 use rumormill_node::proto::ProtocolFactories;
 use rumormill_scenario::preset::{EngineKind, TransportKind};
 use rumormill_scenario::values::shell;
@@ -75,7 +76,7 @@ pub(super) struct ClusterArguments {
     /// Stop after this long, such as 30s or 5m, and exit with 1 if an expectation is missed
     #[arg(long, value_name = "TIME", value_parser = values::duration, allow_hyphen_values = true)]
     duration: Option<Duration>,
-    /// Speed of virtual time (simulation only): a factor such as 10x, or max [default: 1x on the dashboard, max without]
+    /// Speed of virtual time (simulation only): a factor such as 10x, or max [default: the preset's on the dashboard, max without]
     #[arg(long, value_name = "SPEED", allow_hyphen_values = true)]
     speed: Option<Speed>,
     /// Record the run to this file, for `rumormill replay`
@@ -101,7 +102,7 @@ pub(super) struct ClusterArguments {
     #[command(flatten)]
     reports: ReportArguments,
     #[command(flatten)]
-    display: DisplayArguments,
+    pub display: DisplayArguments,
 }
 
 const EXAMPLES: &str = "\
@@ -188,6 +189,23 @@ pub(super) fn run(arguments: &ClusterArguments, protocols: ProtocolFactories, sh
 }
 
 impl ClusterArguments {
+    /// Those of `rumormill cluster` alone.
+    pub(super) fn by_default() -> Result<Self, CliError> {
+        let matches = Self::augment_args(clap::Command::new("cluster")).try_get_matches_from(["cluster"]);
+        matches.and_then(|matches| Self::from_arg_matches(&matches)).map_err(|error| CliError::Usage(error.to_string()))
+    }
+
+    /// Those for a preset from the picker. It keeps the look and the restrictions, but nothing that was about the previous preset.
+    pub(super) fn switched_to(&self, preset: &str) -> Result<Self, CliError> {
+        Ok(Self {
+            preset: Some(preset.to_owned()),
+            no_rpc: self.no_rpc,
+            readonly: self.readonly,
+            display: self.display.clone(),
+            ..Self::by_default()?
+        })
+    }
+
     const fn mode(&self) -> Mode<'_> {
         match &self.seeds {
             _ if self.shrink => Mode::Shrink,

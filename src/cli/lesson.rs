@@ -1,15 +1,16 @@
 //! `rumormill lesson`: plays the lessons of the documentation. Their pages are the only source of the texts and commands.
 
 use crate::error::CliError;
-use crate::output::write_stdout;
+use crate::output::{wrap, write_stdout};
 use crate::own_path::own_path;
+use crate::session::display::configured_options;
 use crate::session::{self, signals};
 use crate::shutdown::{Reason, Shutdown};
 use crate::study::compare::{Runs, figures_side_by_side};
 use rumormill_scenario::preset::lessons::{self, Lesson, plain};
 use rumormill_scenario::preset_change;
 use rumormill_scenario::values::shell;
-use rumormill_ui::ThemeName;
+use rumormill_ui::{Switching, ThemeName};
 use std::io::{self, IsTerminal, Write as _};
 use std::path::Path;
 use std::process::{Command, ExitCode, Stdio};
@@ -67,14 +68,16 @@ pub(super) fn run(arguments: &LessonArguments, shutdown: Shutdown) -> Result<Exi
         return Ok(ExitCode::SUCCESS);
     };
     let unknown = || CliError::Usage(format!("there is no lesson {number}: choose 0 to {}", lessons::ALL.len()));
-    let lesson = lessons::numbered().nth(number).and_then(|(_, page)| Lesson::parse(page)).ok_or_else(unknown)?;
+    let lesson = Lesson::find(number).ok_or_else(unknown)?;
     let tried: Vec<&str> = arguments.set.iter().flat_map(|change| ["--set", change]).collect();
     // A mistake in a setting is reported before anybody makes a prediction.
     let mut runs = lesson.runs(&arguments.set)?;
     if arguments.dashboard {
         runs.prediction = arguments.prediction.clone().unwrap_or_default();
         signals::listen(shutdown.clone())?;
-        return session::lesson::show(runs, arguments.theme, &shutdown).map(Reason::exit_code);
+        // The lesson goes on in the process that has started this one, so nothing else can take its place.
+        let options = configured_options(arguments.theme)?;
+        return session::lesson::show(runs, options, Switching::Unsupported, &shutdown).map(Reason::exit_code);
     }
 
     let title = lesson.title;
@@ -163,15 +166,7 @@ fn wrapped(markdown: &str, indent: &str, columns: usize) -> String {
         if !lines.is_empty() {
             lines.push(String::new());
         }
-        let mut line = String::new();
-        for word in paragraph.split_whitespace() {
-            if !line.is_empty() && indent.len() + line.chars().count() + 1 + word.chars().count() > columns {
-                lines.push(format!("{indent}{}", std::mem::take(&mut line)));
-            }
-            let gap = if line.is_empty() { "" } else { " " };
-            line = format!("{line}{gap}{word}");
-        }
-        lines.push(format!("{indent}{line}"));
+        lines.extend(wrap(paragraph, columns.saturating_sub(indent.len())).iter().map(|line| format!("{indent}{line}")));
     }
     lines.join("\n")
 }

@@ -14,6 +14,7 @@ mod lesson;
 mod node;
 mod node_list;
 mod oversized;
+mod playlist;
 mod plot;
 mod preset;
 mod protocol;
@@ -57,6 +58,8 @@ use std::process::ExitCode;
 
 const EXAMPLES: &str = "\
 Examples:
+  Pick a cluster, a demo or a lesson:
+    rumormill
   Run eight nodes in a ring:
     rumormill cluster
   Run one node, and a second one that dials it:
@@ -82,7 +85,7 @@ fn version() -> String {
 /// A peer-to-peer blockchain playground for your terminal.
 ///
 /// Run a single node or a whole cluster, with real networking, mining, gossip and sync, and watch what every peer does on a live
-/// dashboard. If you're new here, start with `rumormill cluster`.
+/// dashboard. If you're new here, run `rumormill` without arguments, and pick something to watch.
 #[derive(Debug, Parser)]
 #[command(name = "rumormill", version = version(), propagate_version = true, after_help = EXAMPLES)]
 pub struct Arguments {
@@ -190,15 +193,17 @@ pub fn main() -> ExitCode {
 ///
 /// All subcommands and options work, such as `cluster mesh-16`, except `cluster --processes`.
 pub fn main_with(protocols: ProtocolFactories) -> ExitCode {
-    let matches = parse_or_exit();
-    let arguments = Arguments::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
+    let matches = (!playlist::starts_with_picker()).then(parse_or_exit);
 
     // Commands that know what they need say so if that is too much.
     open_files::raise(open_files::USUAL);
     let shutdown = Shutdown::new();
     shutdown::install_panic_hook(shutdown.clone());
 
-    let result = run(arguments.subcommand, &matches, protocols, shutdown);
+    let result = match &matches {
+        Some(matches) => run(matches, protocols, shutdown),
+        None => playlist::start_with_picker(&protocols, &shutdown),
+    };
 
     // A thread that still waits for a program has not dropped it.
     crate::program::end_all();
@@ -246,18 +251,14 @@ fn parse_or_exit() -> ArgMatches {
     })
 }
 
-fn run(
-    subcommand: Subcommand,
-    matches: &ArgMatches,
-    protocols: ProtocolFactories,
-    shutdown: Shutdown,
-) -> Result<ExitCode, CliError> {
-    match subcommand {
+fn run(matches: &ArgMatches, protocols: ProtocolFactories, shutdown: Shutdown) -> Result<ExitCode, CliError> {
+    let arguments = Arguments::from_arg_matches(matches).unwrap_or_else(|error| error.exit());
+    match arguments.subcommand {
         Subcommand::Node(arguments) => {
             let matches = matches.subcommand().map_or(matches, |(_, matches)| matches);
             node::run(*arguments, matches, protocols, shutdown)
         }
-        Subcommand::Cluster(arguments) => cluster::run(&arguments, protocols, &shutdown),
+        Subcommand::Cluster(arguments) => playlist::start_with_cluster(&arguments, &protocols, &shutdown),
         Subcommand::Sweep(arguments) => sweep::run(&arguments, protocols, &shutdown),
         #[cfg(feature = "rpc")]
         Subcommand::Status(arguments) => status::run(&arguments),

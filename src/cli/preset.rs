@@ -3,7 +3,8 @@
 use crate::error::CliError;
 #[cfg(feature = "export")]
 use crate::export::{self, ExportError, Target};
-use crate::output::{align, write_document, write_stderr, write_stdout};
+use crate::output::{align, wrap, write_document, write_stderr, write_stdout};
+use rumormill_scenario::preset::gallery::{self, Choice};
 use rumormill_scenario::preset::{DEMOS, SUMMARIES};
 use rumormill_scenario::{BUILT_IN, DEFAULT, Preset, PresetError, format_duration};
 #[cfg(feature = "export")]
@@ -75,7 +76,10 @@ Examples:
 
 pub(super) fn run(command: &PresetCommand) -> Result<ExitCode, CliError> {
     match command {
-        PresetCommand::List => write_stdout(&list()?),
+        PresetCommand::List => match rumormill_ui::terminal_columns() {
+            Some(columns) => write_stdout(&list_in_groups(columns)),
+            None => write_stdout(&list()?),
+        },
         PresetCommand::Show { preset } => write_document(&Preset::text(preset)?),
         PresetCommand::Check { presets } => return Ok(check(presets)),
         #[cfg(feature = "export")]
@@ -115,7 +119,35 @@ fn export(preset: &Preset, target: Target, out: Option<&Path>, force: bool) -> R
     Ok(())
 }
 
-/// The built-in presets as a table.
+/// The presets and the lessons as the picker has them, for a terminal of this width.
+fn list_in_groups(columns: usize) -> String {
+    const NAME: usize = 21;
+    const MIN_SUMMARY: usize = 15;
+
+    // A terminal that doesn't know its size reports none.
+    let columns = if columns == 0 { usize::MAX } else { columns };
+    let mut lines = Vec::new();
+    for group in gallery::groups() {
+        lines.push(group.title.to_owned());
+        for choice in group.choices {
+            let remark = if choice == Choice::Preset(DEFAULT) { " (the default)" } else { "" };
+            let summary = format!("{}{remark}", choice.summary().unwrap_or_default());
+            let mut name = format!("  {}", choice.name());
+            for line in wrap(&summary, columns.saturating_sub(NAME).max(MIN_SUMMARY)) {
+                lines.push(format!("{:NAME$}{line}", std::mem::take(&mut name)));
+            }
+        }
+        lines.push(String::new());
+    }
+
+    lines.extend(wrap(
+        "Run `rumormill` to pick one, or start it with `rumormill cluster NAME` or `rumormill lesson NUMBER`.",
+        columns,
+    ));
+    lines.join("\n") + "\n"
+}
+
+/// The built-in presets as a table, which scripts depend on.
 fn list() -> Result<String, PresetError> {
     let mut rows = vec![["NAME", "NODES", "ENGINE", "SHOWS"].map(str::to_owned).to_vec()];
     for ((name, _), summary) in BUILT_IN.iter().zip(SUMMARIES) {
@@ -194,6 +226,17 @@ mod tests {
         assert_eq!(list.lines().filter(|line| line.contains("Demo: ")).count(), 13);
         let columns: Vec<_> = list.lines().map(|line| line.find("simulation").or(line.find("sockets"))).collect();
         assert!(columns[1..].iter().all(|column| *column == columns[1]), "{list}");
+    }
+
+    #[test]
+    fn list_for_a_terminal_has_every_preset_within_its_width() {
+        for columns in [40, 80, 130] {
+            let list = list_in_groups(columns);
+            assert_eq!(list.lines().find(|line| line.len() > columns), None);
+            for (name, _) in BUILT_IN {
+                assert!(list.contains(&format!("\n  {name} ")), "{list}");
+            }
+        }
     }
 
     #[test]

@@ -85,3 +85,15 @@ pub(crate) fn align(rows: &[Vec<String>], is_right: impl Fn(usize) -> bool) -> S
     };
     rows.iter().map(line).collect()
 }
+
+/// Breaks a paragraph into lines of at most `columns`, except that a longer word stays whole.
+pub(crate) fn wrap(paragraph: &str, columns: usize) -> Vec<String> {
+    let mut lines: Vec<String> = Vec::new();
+    for word in paragraph.split_whitespace() {
+        match lines.last_mut() {
+            Some(line) if line.chars().count() + 1 + word.chars().count() <= columns => line.extend([" ", word]),
+            _ => lines.push(word.to_owned()),
+        }
+    }
+    lines
+}

@@ -39,6 +39,10 @@ impl ReportArguments {
         Self { report, junit: None, arrivals: None, force }
     }
 
+    pub(crate) fn has_files(&self) -> bool {
+        self.report.is_some() || self.junit.is_some() || self.arrivals.is_some()
+    }
+
     /// Whether a file is written for a program that grades the run.
     pub(crate) fn has_junit(&self) -> bool {
         self.junit.is_some()
@@ -175,11 +179,7 @@ pub(crate) fn is_for_people(format: Option<Format>) -> bool {
 /// Prints the result after the last line of a run, or after its dashboard. The nodes ran for `length`.
 pub(crate) fn print(format: Option<Format>, report: &Report<'_>, length: Duration, recording: Option<&Path>) {
     if is_for_people(format) {
-        write_stdout(&format!("\n{}\n", report.summary(length)));
-        if let Some(path) = recording {
-            write_stdout(&format!("The recording is in {}.\n", path.display()));
-        }
-        return;
+        return print_for_people(&report.summary(length), recording);
     }
 
     write_stdout(&match format {
@@ -193,6 +193,13 @@ pub(crate) fn print(format: Option<Format>, report: &Report<'_>, length: Duratio
             disagreement_note(report.outcome)
         ),
     });
+}
+
+pub(crate) fn print_for_people(summary: &str, recording: Option<&Path>) {
+    write_stdout(&format!("\n{summary}\n"));
+    if let Some(path) = recording {
+        write_stdout(&format!("The recording is in {}.\n", path.display()));
+    }
 }
 
 /// Prints the details about the error of a protocol, if it has any.

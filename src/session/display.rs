@@ -1,7 +1,7 @@
 //! How to show a run: as a dashboard on a terminal, or as plain lines or JSON lines.
 
 use super::log::{self, LogError, LogGuard};
-use super::signals;
+use super::{signals, start_runtime};
 use crate::config::preferences;
 use crate::error::CliError;
 use crate::live_run::RunSlot;
@@ -11,7 +11,7 @@ use crate::shutdown::{Reason, Shutdown};
 use rumormill_node::util::lock;
 use rumormill_scenario::state::model::{LogLevel, RunCommand};
 use rumormill_scenario::state::{Format, LineTime, Lines, Names, RunInfo};
-use rumormill_ui::{GlyphSet, Options, ThemeName};
+use rumormill_ui::{GlyphSet, Options, Switching, ThemeName};
 use std::io::{self, IsTerminal, Write};
 use std::path::Path;
 use std::sync::mpsc::{Receiver, RecvTimeoutError, Sender, channel};
@@ -21,7 +21,7 @@ use std::time::Duration;
 /// How long to wait for the dashboard's thread. On a frozen terminal it may never return, and ends with the process.
 const CLOSE_TIMEOUT: Duration = Duration::from_secs(1);
 
-#[derive(Debug, clap::Args)]
+#[derive(Clone, Debug, clap::Args)]
 #[command(next_help_heading = "Display")]
 pub(crate) struct DisplayArguments {
     /// Print log lines instead of showing the dashboard. This is the default without a terminal
@@ -65,10 +65,9 @@ impl DisplayArguments {
 
     /// The same for a command that may read its data from standard input. The dashboard then reads keys from the terminal itself.
     pub(crate) fn format_with(&self, reads_stdin: bool) -> Option<Format> {
-        let terminal = io::stdout().is_terminal() && (reads_stdin || io::stdin().is_terminal()) && is_in_foreground();
         if self.json {
             Some(Format::Json)
-        } else if self.headless || !terminal || std::env::var_os("TERM").is_some_and(|term| term == "dumb") {
+        } else if self.headless || !has_terminal(reads_stdin) {
             Some(Format::Plain)
         } else {
             None
@@ -123,11 +122,17 @@ impl DisplayArguments {
 }
 
 /// The options of the dashboard in the user's configuration, with another theme if there is one.
-pub(super) fn configured_options(theme: Option<ThemeName>) -> Result<Options, CliError> {
+pub(crate) fn configured_options(theme: Option<ThemeName>) -> Result<Options, CliError> {
     let mut options = preferences::load(Options::from_environment())?;
     options.theme = theme.unwrap_or(options.theme);
     options.time_zone = crate::output::time_zone::LOCAL;
     Ok(options)
+}
+
+/// Whether a dashboard can be shown. A command that `reads_stdin` for its data takes the keys from the terminal itself.
+pub(crate) fn has_terminal(reads_stdin: bool) -> bool {
+    let is_dumb = std::env::var_os("TERM").is_some_and(|term| term == "dumb");
+    io::stdout().is_terminal() && (reads_stdin || io::stdin().is_terminal()) && is_in_foreground() && !is_dumb
 }
 
 /// Whether this process may read keys. A terminal stops background jobs (`rumormill node 8080 &`) that try.
@@ -138,11 +143,25 @@ fn is_in_foreground() -> bool {
     true
 }
 
-/// Waits until the dashboard has ended, but not longer than [`CLOSE_TIMEOUT`], and restores the terminal.
-pub(crate) fn wait_for_dashboard(ended: &Receiver<()>) {
-    // Nothing is sent: this returns when the guard is dropped.
-    let _ = ended.recv_timeout(CLOSE_TIMEOUT);
-    restore_terminal();
+/// A dashboard that has ended for a switch sends this, because the next one takes over the terminal.
+pub(crate) struct HandOver;
+
+/// Waits until the dashboard has ended, but not longer than [`CLOSE_TIMEOUT`], and restores the terminal unless it is handed over.
+pub(crate) fn wait_for_dashboard(ended: &Receiver<HandOver>) {
+    if ended.recv_timeout(CLOSE_TIMEOUT).is_err() {
+        restore_terminal();
+    }
+}
+
+/// Shows only the picker, until the user has chosen or a signal arrives.
+pub(crate) fn pick_first_run(options: Options, shutdown: &Shutdown) -> Result<Reason, CliError> {
+    let (guard, ended) = channel();
+    start_dashboard(options, Switching::BeforeFirstRun, RunSlot::default(), shutdown.clone(), guard, drop)
+        .map_err(CliError::thread)?;
+
+    let reason = start_runtime(1)?.block_on(shutdown.wait());
+    wait_for_dashboard(&ended);
+    Ok(reason)
 }
 
 /// Restores the terminal, or abandons it if it takes no output for [`CLOSE_TIMEOUT`], as behind a stalled SSH connection.
@@ -167,9 +186,10 @@ pub(crate) fn restore_terminal() {
 /// Starts the thread. When the dashboard ends for any reason, so does the run, because the user could neither see nor quit it.
 pub(crate) fn start_dashboard(
     options: Options,
+    switching: Switching,
     slot: RunSlot,
     shutdown: Shutdown,
-    guard: Sender<()>,
+    guard: Sender<HandOver>,
     on_command: impl Fn(RunCommand) + Send + 'static,
 ) -> io::Result<()> {
     let draw = move || {
@@ -178,8 +198,12 @@ pub(crate) fn start_dashboard(
             let snapshot = lock(&slot).clone();
             (drawn.replace(snapshot.generation) != Some(snapshot.generation)).then_some(snapshot)
         };
-        match rumormill_ui::show(options, newer, &shutdown.flag, on_command, signals::suspend) {
-            Ok(()) => shutdown.trigger(Reason::Quit),
+        match rumormill_ui::show(options, switching, newer, &shutdown.flag, on_command, signals::suspend) {
+            Ok(None) => shutdown.trigger(Reason::Quit),
+            Ok(Some(choice)) => {
+                shutdown.trigger(Reason::Switch(choice));
+                let _ = guard.send(HandOver);
+            }
             Err(error) => {
                 write_stderr(format_args!("error: the dashboard failed: {error}. Use --headless to run without it"));
                 shutdown.fail(Reason::DashboardFailed, format!("dashboard: {error}"))

@@ -1,7 +1,7 @@
 //! Shows the two runs of a lesson and its answer on the dashboard.
 
 use super::SNAPSHOT_INTERVAL;
-use super::display::{configured_options, start_dashboard, wait_for_dashboard};
+use super::display::{start_dashboard, wait_for_dashboard};
 use crate::error::CliError;
 use crate::live_run::RunSlot;
 use crate::shutdown::{Reason, Shutdown};
@@ -9,14 +9,14 @@ use rumormill_node::util::lock;
 use rumormill_scenario::preset::lessons::LessonRuns;
 use rumormill_scenario::run::{LiveSimulation, SaveRun, save_preset_as};
 use rumormill_scenario::save_preset;
-use rumormill_ui::ThemeName;
+use rumormill_ui::{Options, Switching};
 use std::path::Path;
 use std::rc::Rc;
 use std::sync::{Arc, Mutex, mpsc};
 use std::time::{Duration, Instant};
 
 /// Plays until the user quits.
-pub(crate) fn show(runs: LessonRuns, theme: Option<ThemeName>, shutdown: &Shutdown) -> Result<Reason, CliError> {
+pub(crate) fn show(runs: LessonRuns, options: Options, switching: Switching, shutdown: &Shutdown) -> Result<Reason, CliError> {
     let save: SaveRun = Rc::new(|preset, changes| save_preset(preset, changes, Path::new("")));
     let mut simulation = LiveSimulation::start_lesson(runs, save);
     simulation.on_save_as(Rc::new(|preset, changes, name| save_preset_as(preset, changes, Path::new(""), name)));
@@ -26,7 +26,7 @@ pub(crate) fn show(runs: LessonRuns, theme: Option<ThemeName>, shutdown: &Shutdo
     // The lesson may have ended already.
     let on_command = move |command| drop(sender.send(command));
     let (guard, ended) = mpsc::channel();
-    start_dashboard(configured_options(theme)?, slot.clone(), shutdown.clone(), guard, on_command).map_err(CliError::thread)?;
+    start_dashboard(options, switching, slot.clone(), shutdown.clone(), guard, on_command).map_err(CliError::thread)?;
 
     let mut shown = Instant::now();
     while !shutdown.is_triggered() {

@@ -38,7 +38,7 @@ pub(crate) use runtime::{start_runtime, thread_count};
 use crate::error::CliError;
 use crate::output::write_stderr;
 use crate::shutdown::{Reason, Shutdown};
-use display::{start_dashboard, wait_for_dashboard};
+use display::{HandOver, start_dashboard, wait_for_dashboard};
 use printing::Printing;
 use recording::Recording;
 use rumormill_node::proto::{EventSink, Time};
@@ -117,7 +117,7 @@ pub(crate) struct Session {
 enum DisplayThread {
     Lines(JoinHandle<()>),
     /// Disconnected when the thread ends.
-    Dashboard(Receiver<()>),
+    Dashboard(Receiver<HandOver>),
 }
 
 impl Session {
@@ -174,7 +174,7 @@ impl Session {
             let slot = state.draw_run(&self.info, abilities, plan.display.log_level());
 
             let (guard, ended) = channel();
-            start_dashboard(options, slot, shutdown, guard, on_command).map_err(CliError::thread)?;
+            start_dashboard(options, plan.switching, slot, shutdown, guard, on_command).map_err(CliError::thread)?;
             self.display = Some(DisplayThread::Dashboard(ended));
         }
         Ok(())

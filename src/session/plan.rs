@@ -4,6 +4,7 @@ use super::display::DisplayArguments;
 use crate::output::standard::Backpressure;
 use rumormill_scenario::state::Format;
 use rumormill_scenario::state::model::LogLevel;
+use rumormill_ui::Switching;
 use std::path::Path;
 
 /// The part of a plan that nodes, clusters and `watch` have in common.
@@ -20,6 +21,7 @@ pub(crate) struct SessionPlan<'a> {
     pub survives_lost_lines: bool,
     /// The run has to end without anybody pressing a key, so its dashboard goes on from pauses by itself.
     pub is_unattended: bool,
+    pub switching: Switching,
 }
 
 impl<'a> SessionPlan<'a> {
@@ -33,6 +35,7 @@ impl<'a> SessionPlan<'a> {
             has_state_readers: false,
             survives_lost_lines: false,
             is_unattended: false,
+            switching: Switching::Unsupported,
         }
     }
 

@@ -19,6 +19,7 @@ use rumormill_scenario::report::replay_summary;
 use rumormill_scenario::state::model::{RunCommand, Snapshot, UserCommand};
 use rumormill_scenario::state::{Format, Record, RunEvent, RunState};
 use rumormill_scenario::values::format::{format_duration, plural};
+use rumormill_ui::Switching;
 use std::fs::File;
 use std::io::{self, BufRead, BufReader, BufWriter, Read, Write};
 use std::path::Path;
@@ -174,7 +175,7 @@ impl<'a> Replay<'a> {
             rustix::stdio::dup2_stdin(io::stdout()).map_err(|error| CliError::Runtime(format!("cannot read keys: {error}")))?;
         }
         let (guard, ended) = mpsc::channel();
-        start_dashboard(display.dashboard_options()?, slot.clone(), shutdown.clone(), guard, on_command)
+        start_dashboard(display.dashboard_options()?, Switching::Unsupported, slot.clone(), shutdown.clone(), guard, on_command)
             .map_err(CliError::thread)?;
         let played = play(&mut player, &slot, &commands, shutdown);
         if played.is_err() {

@@ -7,6 +7,7 @@ use crate::shutdown::{Reason, Shutdown};
 #[cfg(unix)]
 use rumormill_node::util::lock;
 use std::sync::OnceLock;
+use std::sync::atomic::{AtomicBool, Ordering};
 #[cfg(unix)]
 use std::sync::{Arc, Condvar, Mutex};
 use std::time::{Duration, Instant};
@@ -28,8 +29,13 @@ static RESUME_COUNT: (Mutex<u64>, Condvar) = (Mutex::new(0), Condvar::new());
 /// Handles the signals that end a program, until the process ends.
 ///
 /// They get a runtime of their own. Once a signal has had a handler, it's ignored without one, and the last output can still block
-/// after a command has dropped its runtime.
+/// after a command has dropped its runtime. All runs of a process share their shutdown, so only the first call has an effect.
 pub(crate) fn listen(shutdown: Shutdown) -> Result<(), CliError> {
+    static IS_LISTENING: AtomicBool = AtomicBool::new(false);
+    if IS_LISTENING.swap(true, Ordering::Relaxed) {
+        return Ok(());
+    }
+
     let runtime = Box::leak(Box::new(start_runtime(1)?));
     let _context = runtime.enter();
 

@@ -76,8 +76,9 @@ fn write_answer(mut request: &File, answer: &str) {
 }
 
 fn poll(accept: Box<dyn Fn() -> io::Result<()> + Send>, shutdown: Shutdown) -> Result<(), CliError> {
+    let run = shutdown.earlier_runs();
     let listen = move || {
-        loop {
+        while shutdown.earlier_runs() == run {
             std::thread::sleep(POLL);
             if accept().is_ok() {
                 shutdown.trigger(Reason::Signal);

@@ -59,8 +59,8 @@ const SCENARIO: [&str; 13] = [
 ];
 
 /// The same for `rumormill-ui`.
-const UI: [&str; 12] =
-    ["style", "view_id", "keys", "canvas", "state", "widgets", "input", "panels", "views", "stage", "app", "terminal"];
+const UI: [&str; 13] =
+    ["style", "view_id", "keys", "canvas", "state", "widgets", "input", "panels", "views", "stage", "picker", "app", "terminal"];
 
 /// The same for the program.
 const PROGRAM: [&str; 17] = [

@@ -393,7 +393,7 @@ fn play_is_not_graded_unless_a_verdict_is_requested() {
     let junit = directory.path().join("junit.xml");
     let cluster = ["cluster", "hello", "--engine", "simulation", "--set", "expect.0.at_least=3000", "--set", "expect.0.by=1s"];
     for (options, code, line) in [
-        (&[][..], 0, "not met, after your changes: the height"),
+        (&[][..], 0, "kill n2"),
         (&["--readonly"], 1, "missed: the height"),
         (&["--junit", junit.to_str().unwrap()], 1, "missed: the height"),
     ] {

@@ -51,5 +51,6 @@ mod stored_chain;
 mod stories;
 mod summaries;
 mod sweep;
+mod switching;
 mod waiting;
 mod waking;

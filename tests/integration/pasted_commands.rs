@@ -170,7 +170,8 @@ fn examples_in_the_help_are_whole_commands_at_80_columns() {
                 words.iter().skip_while(|word| *word != "rumormill").take_while(|word| !["|", ">"].contains(&word.as_str()));
             let own: Vec<_> = own.collect();
             assert!(!example.contains("  "), "{place}: put the description on its own line: {example}");
-            assert!(own.is_empty() || Arguments::try_parse_from(own).is_ok(), "{place}: {example}");
+            // The program's name alone opens the list of presets, which needs a terminal.
+            assert!(own.len() <= 1 || Arguments::try_parse_from(own).is_ok(), "{place}: {example}");
             commands.push((place.clone(), example.to_owned()));
         }
         commands.extend(inline_commands(&wide).into_iter().map(|command| (place.clone(), command)));

@@ -9,6 +9,7 @@ use rumormill_scenario::preset::EngineKind;
 use rumormill_scenario::state::model::LogLevel;
 use rumormill_scenario::state::{Format, RunInfo};
 use rumormill_scenario::{Plan, Preset, Readers, RunSettings, Speed};
+use rumormill_ui::Switching;
 
 pub(crate) struct ClusterPlan<'a> {
     /// The preset as this run plays it.
@@ -26,6 +27,7 @@ impl<'a> ClusterPlan<'a> {
             has_state_readers: settings.rpc.is_some(),
             backpressure: if preset.engine == EngineKind::Simulation { Backpressure::Wait } else { Backpressure::Drop },
             is_unattended: settings.duration.is_some(),
+            switching: switching(settings),
             ..settings.session
         };
         let readers = Readers {
@@ -66,6 +68,21 @@ impl<'a> ClusterPlan<'a> {
     pub(super) fn run_info(&self, start: Time) -> RunInfo {
         let speed = if self.is_simulation() { self.run_settings.speed } else { Speed::REAL };
         RunInfo::new(&self.preset, self.scenario.count, start, speed)
+    }
+}
+
+/// A run can't be left for another one while the user expects something to come of it.
+fn switching(settings: &ClusterSettings<'_>) -> Switching {
+    if settings.data_dir.is_some() {
+        Switching::Refused("can't switch presets, because this cluster has a data directory. Quit first")
+    } else if settings.session.record.is_some() {
+        Switching::Refused("can't switch presets, because this run is being recorded. Quit first")
+    } else if settings.reports.has_files() {
+        Switching::Refused("can't switch presets, because this run writes a report. Quit first")
+    } else if settings.duration.is_some() {
+        Switching::Refused("can't switch presets, because this run ends with a verdict. Quit first")
+    } else {
+        Switching::Allowed
     }
 }
 

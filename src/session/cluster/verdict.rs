@@ -27,15 +27,25 @@ pub(super) fn report(
     EndedRun { result, length }: &EndedRun,
     shutdown: &Shutdown,
 ) -> Result<ExitCode, CliError> {
+    // The screen already belongs to the next run.
+    if matches!(shutdown.reason(), Some(Reason::Switch(_))) {
+        return Ok(ExitCode::SUCCESS);
+    }
+
     settings.protocols.check()?;
     let outcome = &result.outcome;
     let facts = result.facts();
     let report = Report { preset: &plan.preset, plan: &plan.scenario, outcome, facts };
 
-    report::print(plan.session.format, &report, *length, plan.session.record);
+    let has_failed = outcome.has_failed() || outcome.count(Verdict::Missed) > 0;
+    let wants_verdict = settings.duration.is_some() || settings.keep || settings.reports.has_files();
+    if plan.session.has_dashboard() && !wants_verdict && !has_failed {
+        report::print_for_people(&report.account(*length), plan.session.record);
+    } else {
+        report::print(plan.session.format, &report, *length, plan.session.record);
+    }
 
     // The warnings of a protocol may be the cause of a failure, far up in the log.
-    let has_failed = outcome.has_failed() || outcome.count(Verdict::Missed) > 0;
     if has_failed || !plan.session.display.prints_warnings() {
         settings.protocols.print_warnings();
     }

@@ -93,6 +93,11 @@ impl Terminal {
         self.keys.flush().unwrap();
     }
 
+    #[cfg(target_os = "linux")]
+    pub(crate) fn process_id(&self) -> i32 {
+        self.process.as_raw_nonzero().get()
+    }
+
     pub(crate) fn signal(&self, signal: Signal) {
         kill_process(self.process, signal).unwrap();
     }

@@ -6,6 +6,8 @@ mod controls;
 mod decks;
 mod hashing;
 mod networks;
+mod picker;
+mod points;
 mod presenter;
 mod screens;
 mod subjects;
