@@ -1,4 +1,4 @@
-// The note above the stage, what takes its place between two steps, and the link at the end of a story
+// The note above the stage, what follows it between two steps, and the link at the end of a story
 import { element, setText } from "./elements.js";
 import { formatLink } from "./links.js";
 
@@ -16,7 +16,8 @@ export function clearNote() {
 /** @param {Slide} slide */
 export function showNote(slide) {
   const approach = describeApproach(slide);
-  writeNote(approach ? "" : slide.note, slide.mentions);
+  writeNote(slide.note, slide.mentions);
+  element("note").dataset.past = String(approach !== "");
   setText("approach", approach);
 
   element("sequel").hidden = !slide.sequel;
@@ -27,14 +28,14 @@ export function showNote(slide) {
 }
 
 /**
- * Empty while the note stays.
+ * Empty while the note is about the present.
  * @param {Slide} slide
  */
 function describeApproach({ isApproaching, isHurrying, isOffScript, hasEnded }) {
   // The reason for leaving the script stays true.
   if (!isApproaching || isOffScript) return "";
-  if (hasEnded) return "The story is over, and the network keeps running.";
-  return isHurrying ? "Skipping ahead to the next step." : "Playing on to the next step. Press again to skip ahead.";
+  if (hasEnded) return "The story is over.";
+  return isHurrying ? "Skipping ahead." : "Press again to skip ahead.";
 }
 
 /**

@@ -20,6 +20,7 @@ import { clearNote, showNote } from "./note.js";
  * The note that is on the screen.
  * @typedef {object} Slide
  * @property {string} note
+ * @property {boolean} hasSteps
  * @property {number | null} seconds
  * @property {number | null} step
  * @property {boolean} isPast
@@ -153,6 +154,7 @@ export class Player {
     if (isWaiting || seconds === null) delete element("note").dataset.asOf;
     else element("note").dataset.asOf = formatMoment(seconds);
 
+    element("slides").hidden = !slide.hasSteps;
     setText("continue", effectOfNext(slide));
     element("continue").classList.toggle("primary", !slide.sequel);
     element("previous").toggleAttribute("disabled", isFirst);

@@ -3,7 +3,7 @@
 use crate::run::Run;
 use rumormill_node::chain::NodeId;
 use rumormill_scenario::limits::DEFAULT_FEE;
-use rumormill_scenario::preset::Sequel;
+use rumormill_scenario::preset::{Sequel, Stage};
 use rumormill_scenario::state::model::{Clock, ClockMode, Payment, Snapshot, UserCommand};
 use rumormill_scenario::values::{format, parse_coins};
 use rumormill_ui::App;
@@ -53,8 +53,10 @@ fn slide(app: &App, latest: &Snapshot) -> Value {
     let stage = shown.stage.as_deref();
     let ending = stage.filter(|stage| stage.end.is_some());
     let mentions = stage.map_or(&[][..], |stage| &stage.mentions);
+    let description = stage.map_or("", |stage| stage.first_words(&shown.about));
     json!({
-        "note": shown.note().map_or("", |(_, note)| note),
+        "note": shown.note().map_or(description, |(_, note)| note),
+        "hasSteps": shown.slide > 0 || stage.is_some_and(Stage::has_steps),
         "seconds": shown.note().map(|(at, _)| at.as_secs_f64()),
         "step": step(shown),
         "isPast": shown.slide < latest.slide,
