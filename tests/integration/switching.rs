@@ -83,14 +83,25 @@ fn verdict_that_was_asked_for_lists_what_is_pending() {
 
 #[cfg(target_os = "linux")]
 #[test]
-fn switching_leaves_no_threads_or_sockets_behind() {
+fn switching_leaves_no_threads_sockets_or_memory_behind() {
     const SWITCHES: usize = 6;
+    /// Half of what the buffers of the twelve screens take.
+    const MAX_GROWTH_KB: u64 = 17_000;
 
-    let mut terminal = Terminal::run(&["cluster", "handshake"]);
+    let mut command = portable_pty::CommandBuilder::new(crate::common::terminal::PROGRAM);
+    command.args(["cluster", "handshake"]);
+    command.env("XDG_CONFIG_HOME", "/nonexistent");
+    // With these, glibc gives back what was freed.
+    command.env("MALLOC_ARENA_MAX", "1");
+    command.env("MALLOC_MMAP_THRESHOLD_", "65536");
+    let mut terminal = Terminal::start(command);
+    terminal.resize(100, 300);
     terminal.expect("", "step 1 of");
+    switch(&mut terminal, "handshake", "Handshake");
     let process = terminal.process_id();
     let held = || ["task", "fd"].map(|kind| std::fs::read_dir(format!("/proc/{process}/{kind}")).unwrap().count());
     let at_first = held();
+    let memory_at_first = memory_kb(process);
 
     for _ in 0..SWITCHES {
         switch(&mut terminal, "hello", "Hello");
@@ -103,4 +114,15 @@ fn switching_leaves_no_threads_or_sockets_behind() {
         assert!(std::time::Instant::now() < deadline, "threads and files: {:?}, but {at_first:?} at first", held());
         std::thread::yield_now();
     }
+    while memory_kb(process) > memory_at_first + MAX_GROWTH_KB {
+        assert!(std::time::Instant::now() < deadline, "{} kB, but {memory_at_first} kB at first", memory_kb(process));
+        std::thread::yield_now();
+    }
+}
+
+#[cfg(target_os = "linux")]
+fn memory_kb(process: i32) -> u64 {
+    let status = std::fs::read_to_string(format!("/proc/{process}/status")).unwrap();
+    let line = status.lines().find(|line| line.starts_with("RssAnon:")).unwrap();
+    line.split_whitespace().nth(1).unwrap().parse().unwrap()
 }

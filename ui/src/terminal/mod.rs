@@ -20,8 +20,7 @@ use ratatui::layout::Rect;
 use rumormill_scenario::preset::gallery::Choice;
 use rumormill_scenario::state::model::{RunCommand, RunSnapshot, Snapshot, UserCommand};
 use std::env;
-use std::io::{self, IsTerminal as _, Write as _};
-use std::mem::ManuallyDrop;
+use std::io::{self, IsTerminal as _, Write};
 use std::ops::ControlFlow;
 use std::process::{Command, Stdio};
 use std::sync::Arc;
@@ -194,9 +193,7 @@ struct Host<'a> {
 struct Dashboard<'a> {
     app: App,
     host: Host<'a>,
-    /// Not dropped: that shows the cursor, which `restore_terminal` does already, and prints an error if it fails, which panics when
-    /// standard error is the closed terminal.
-    screen: ManuallyDrop<Terminal<CrosstermBackend<io::Stdout>>>,
+    screen: Terminal<CrosstermBackend<Box<dyn Write>>>,
     size: (u16, u16),
     has_mouse: bool,
     /// The colors of the terminal, if the theme adapts to its background.
@@ -212,6 +209,14 @@ struct Dashboard<'a> {
     last_animation: Instant,
 }
 
+impl Drop for Dashboard<'_> {
+    /// A [`Terminal`] that is dropped shows the cursor, which is up to `restore_terminal`. If that fails it prints an error, which
+    /// panics when standard error is the closed terminal.
+    fn drop(&mut self) {
+        *self.screen.backend_mut() = CrosstermBackend::new(Box::new(io::sink()));
+    }
+}
+
 impl<'a> Dashboard<'a> {
     fn open(options: Options, switching: Switching, host: Host<'a>) -> io::Result<Self> {
         if !ACTIVE.load(Ordering::SeqCst) {
@@ -220,10 +225,11 @@ impl<'a> Dashboard<'a> {
         let mut keyboard = Keyboard::open()?;
         let inputs = if background::ask(&options)? { keyboard.await_background()? } else { Vec::new() };
         let adapts_theme = options.theme == ThemeName::Default && options.colors != ColorDepth::Sixteen;
+        let output: Box<dyn Write> = Box::new(io::stdout());
 
         let mut dashboard = Self {
             host,
-            screen: ManuallyDrop::new(Terminal::new(CrosstermBackend::new(io::stdout()))?),
+            screen: Terminal::new(CrosstermBackend::new(output))?,
             size: CLEAR,
             has_mouse: options.mouse,
             adaptive_colors: adapts_theme.then_some(options.colors),
