@@ -173,6 +173,14 @@ class Protocol:
         """Sends a message to all other nodes that can be reached, over any number of hops. This node does not receive it."""
         self._rumormill.add({"do": "publish", "kind": kind, "data": data})
 
+    def heard(self, rumor: object, peer: str | None = None) -> None:
+        """Reports that a copy of a rumor has arrived from a peer, or without one that this node starts it. It sends nothing.
+
+        Call it for every copy, also for repeats. The dashboard then follows the rumor like a published message, and results have its
+        coverage, latency, hops and duplicates. `rumor` names it: a string or a number that is the same on all nodes.
+        """
+        self._rumormill.add({"do": "heard", "rumor": str(rumor), "from": peer})
+
     def set_timer(self, after: float, name: str, data: Any = None) -> None:
         """Calls `on_timer` once, after this many seconds. A timer does not replace another one of its name."""
         self._rumormill.add({"do": "timer", "after": after, "name": name, "data": data})
@@ -253,7 +261,7 @@ def run(protocol: type[Protocol]) -> None:
             print(f"warning: no event calls {protocol.__name__}.{name}. Events call {', '.join(handlers)}.", file=sys.stderr)
     # These came later. A program may have its own in a base class that follows Protocol, and would hide them.
     for base in protocol.__mro__[protocol.__mro__.index(Protocol) + 1 :]:
-        for name in vars(base).keys() & {"agree", "cancel_timer", "fail", "fetch", "finalize", "mine", "send_datagram"}:
+        for name in vars(base).keys() & {"agree", "cancel_timer", "fail", "fetch", "finalize", "heard", "mine", "send_datagram"}:
             if getattr(protocol, name) is getattr(Protocol, name):
                 setattr(protocol, name, vars(base)[name])
     if sys.stdin.isatty():

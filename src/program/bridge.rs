@@ -125,6 +125,7 @@ impl Bridge {
                 self.timers.extract_if(.., |_, (own, _)| *own == name).for_each(|(timer, _)| cx.cancel_timer(timer));
             }
             Action::Report { text } => cx.report(text),
+            Action::Heard { rumor, from } => self.heard(cx, &rumor, from),
             Action::Fail { text, details } => cx.fail(text, details),
             Action::Set { name, .. } => {
                 let value = match &*data {
@@ -153,6 +154,21 @@ impl Bridge {
             self.shared.warn(cx, "no peer", |cx| {
                 let (from, to) = (cx.name(), self.shared.name_of(cx, to));
                 format!("the message {kind:?} was dropped, because {to} is not a peer of {from}. Further ones get no warning")
+            });
+        }
+    }
+
+    fn heard(&self, cx: &mut ProtocolContext<'_>, rumor: &str, from: Option<NodeId>) {
+        if !cx.heard(rumor, from)
+            && let Some(from) = from
+        {
+            self.shared.warn(cx, "rumor from no peer", |cx| {
+                let from = self.shared.name_of(cx, from);
+                format!(
+                    "the rumor {:?} was not counted, because {from} is not a peer of {}. Name the peer that passed it on, not its origin",
+                    quote(rumor),
+                    cx.name()
+                )
             });
         }
     }

@@ -166,6 +166,10 @@ pub(super) enum Action {
         #[serde(default)]
         details: String,
     },
+    Heard {
+        rumor: String,
+        from: Option<NodeId>,
+    },
     Done {},
 }
 
@@ -185,7 +189,10 @@ pub(super) fn quote(line: &str) -> String {
 /// Whether a line has something else where an [`Action`] has an id.
 pub(super) fn has_wrong_id(line: &[u8]) -> bool {
     let action: Value = serde_json::from_slice(line).unwrap_or_default();
-    ["to", "id", "account", "parent"].iter().filter_map(|key| action[key].as_str()).any(|id| id.parse::<NodeId>().is_err())
+    ["to", "from", "id", "account", "parent"]
+        .iter()
+        .filter_map(|key| action[key].as_str())
+        .any(|id| id.parse::<NodeId>().is_err())
 }
 
 /// The answer to a question about the chain.

@@ -352,7 +352,8 @@ pub enum Event {
         /// Blocks of the public branch since the fork.
         public: u64,
     },
-    /// A published message arrived for the first time, or this node published it.
+    /// A published message arrived for the first time, or this node published it. The same goes for a rumor that a protocol has
+    /// [heard](super::ProtocolContext::heard).
     Published {
         /// The message.
         id: Hash256,
@@ -360,7 +361,7 @@ pub enum Event {
         topic: String,
         /// Its name within the protocol.
         kind: String,
-        /// Bytes of its data.
+        /// Bytes of its data; 0 for a rumor, whose data only its protocol knows.
         bytes: usize,
         /// The connection that it came from; `None` if this node published it.
         from: Option<ConnectionId>,

@@ -17,10 +17,10 @@ pub const NODES: usize = 65_536;
 pub const RELAYS: [usize; 4] = [128, 96, 64, 96];
 /// Nodes in the path of a relay. Longer paths lose their beginning.
 pub const MAX_PATH: usize = 64;
-/// Recorded hops of a block or transaction, the first ones.
+/// Recorded hops of a transaction, the first ones.
 pub const MAX_HOPS: usize = 256;
 
-/// The same for blocks: the dashboard shows how they spread. There are far fewer of them.
+/// The same for blocks and published messages, because the dashboard shows how they spread.
 pub const BLOCK_HOPS: usize = 1_000;
 /// Scenes of a story.
 pub const MOMENTS: usize = 1_000;

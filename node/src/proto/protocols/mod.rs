@@ -2,13 +2,14 @@
 //!
 //! A protocol sends messages to one peer, or publishes them to all nodes. `publish` relays those with Plumtree (epidemic broadcast
 //! trees), and `receipts` repeats a message to a peer until it is confirmed. `chain` shows the chain to protocols, `situation`
-//! their cluster and parameters, `stable` keeps their data through restarts, `observation` has what they tell observers, and `trace`
-//! reports their messages to those observers.
+//! their cluster and parameters, `stable` keeps their data through restarts, `observation` has what they tell observers, `rumors`
+//! lets observers follow what they spread by themselves, and `trace` reports their messages to those observers.
 
 mod chain;
 mod observation;
 mod publish;
 mod receipts;
+mod rumors;
 mod situation;
 mod stable;
 mod trace;
@@ -25,8 +26,9 @@ use super::peers::Peers;
 use super::timers::Timer;
 use super::{BehaviorWrapper, Command, ConnectionId, Event, HostPeer, Output, ProtocolValue, Refusal, State, Time};
 use crate::chain::{BlockId, Hash256, Ledger, NodeId, PaymentStatus, Transfer, TxId};
-use crate::wire::Message;
+use crate::util::RecentIds;
 use crate::wire::limits::MAX_TEXT;
+use crate::wire::{Message, MessageKind};
 use bytes::Bytes;
 use publish::PublishRelay;
 use rand::Rng;
@@ -154,6 +156,7 @@ pub struct ProtocolContext<'a> {
     peers: &'a mut Peers,
     relay: &'a mut PublishRelay,
     receipts: &'a mut Receipts,
+    rumors: &'a mut RecentIds,
     ledger: &'a Ledger,
     requests: &'a mut Vec<Command>,
     values: &'a mut BTreeMap<String, ProtocolValue>,
@@ -280,6 +283,8 @@ pub(super) struct Protocols {
     list: Vec<Box<dyn Protocol>>,
     relay: PublishRelay,
     receipts: Receipts,
+    /// Those that they have [heard](ProtocolContext::heard).
+    rumors: RecentIds,
     /// What the node does for them when their methods have returned.
     requests: Vec<Command>,
     values: BTreeMap<String, ProtocolValue>,
@@ -305,7 +310,7 @@ impl Protocols {
         matches: impl Fn(usize, &dyn Protocol) -> bool,
         method: impl Fn(&mut dyn Protocol, &mut ProtocolContext<'_>),
     ) {
-        let Self { list, relay, receipts, requests, values, stable, own_messages, traced, last_traced } = self;
+        let Self { list, relay, receipts, rumors, requests, values, stable, own_messages, traced, last_traced } = self;
         for (index, protocol) in list.iter_mut().enumerate() {
             if matches(index, protocol.as_ref()) {
                 let name = protocol.name();
@@ -316,6 +321,7 @@ impl Protocols {
                     peers,
                     relay,
                     receipts,
+                    rumors,
                     ledger,
                     requests,
                     values,
@@ -367,6 +373,8 @@ impl Protocols {
                 protocol.on_timer(cx, timer);
             },
         );
+        // A repeated rumor that is reported here would otherwise be blamed on the next message.
+        cx.metrics.assign_drops_to(MessageKind::Custom);
     }
 
     pub(super) fn deliver_own_messages(&mut self, cx: &mut Context, peers: &mut Peers, ledger: &Ledger) {

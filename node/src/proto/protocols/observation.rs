@@ -55,7 +55,7 @@ impl ProtocolContext<'_> {
 }
 
 /// A text of limited length. The end of a longer one is replaced by a hash, so that different texts stay different.
-fn shortened(text: &str, limit: usize) -> String {
+pub(super) fn shortened(text: &str, limit: usize) -> String {
     if text.len() <= limit {
         return text.to_owned();
     }

@@ -298,3 +298,33 @@ fn flood_is_penalized_and_a_burst_is_not() {
     let kinds = fixture.take_sent(connection);
     assert!(kinds.iter().all(|message| message.kind() != MessageKind::GetPublished), "they are requested after a delay");
 }
+
+/// Starts this many rumors, and then the first one again.
+struct Gossip(usize);
+
+impl Protocol for Gossip {
+    fn name(&self) -> &'static str {
+        "gossip"
+    }
+
+    fn on_start(&mut self, cx: &mut ProtocolContext<'_>) {
+        assert!(!cx.heard("from a stranger", Some(keys(9).node_id())));
+        for number in (0..self.0).chain([0]) {
+            assert!(cx.heard(&number.to_string(), None));
+        }
+    }
+}
+
+#[test]
+fn node_remembers_a_bounded_number_of_rumors() {
+    // Two generations of ids fit, less one.
+    for (count, events) in [(65_535, 65_535), (65_536, 65_537)] {
+        let (mut simulation, reported) = simulation(0);
+        let place = simulation.add_stopped(Config::default(), keys(0), Box::new(MemoryStore::new()));
+        simulation.set_behavior(place, ProtocolFactories::default().with(move || Gossip(count)).behavior(None));
+        simulation.restart(place).unwrap();
+        simulation.run_for(SECOND);
+        let is_rumor = |event: &&NodeEvent| matches!(event.event, Event::Published { .. });
+        assert_eq!(reported.lock().unwrap().iter().filter(is_rumor).count(), events);
+    }
+}

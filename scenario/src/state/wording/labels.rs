@@ -178,7 +178,10 @@ pub fn describe(event: &Event, names: &Names, peer_name: &dyn Fn(ConnectionId) -
         Event::Payment { id, transfer, status, .. } => describe_payment(id, transfer, status, &|account| names.account(account)),
         Event::Published { topic, kind, bytes, from, .. } => {
             let source = from.map_or_else(|| "published".to_owned(), |from| format!("received from {}", peer_name(from)));
-            format!("{topic} {kind} {source}: {}", plural(*bytes as u64, "byte", "bytes"))
+            match *bytes as u64 {
+                0 => format!("{topic} {kind} {source}"),
+                bytes => format!("{topic} {kind} {source}: {}", plural(bytes, "byte", "bytes")),
+            }
         }
         Event::Dropped { id, connection, reason } => {
             format!("dropped {} from {}: {reason}", id.short(), peer_name(*connection))

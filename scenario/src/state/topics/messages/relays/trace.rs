@@ -152,7 +152,7 @@ impl Trace {
                 self.last = node;
             }
         }
-        let max_hops = if self.kind == RelayKind::Block { BLOCK_HOPS } else { MAX_HOPS };
+        let max_hops = if self.kind == RelayKind::Transaction { MAX_HOPS } else { BLOCK_HOPS };
         if self.hops.len() < max_hops {
             self.hops.push(hop);
         }
