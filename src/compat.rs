@@ -65,15 +65,44 @@ pub(crate) mod moved_from_watch {
     };
 }
 
-/// What [`cli::compare`](crate::cli::compare) re-exports: its items from the time when reports were untyped.
+/// What [`cli::compare`](crate::cli::compare) re-exports: its items from the time when reports were untyped, or had no
+/// figures of protocols.
 pub(crate) mod moved_from_compare {
     use crate::error::CliError;
-    use crate::study::compare::{Format, Runs, figures_side_by_side, side_by_side, style};
+    use crate::study::compare::{self, Format, style};
     use rumormill_scenario::preset::Figure;
-    use rumormill_scenario::report::RunReport;
+    use rumormill_scenario::report::{FullReport, RunReport};
     use serde::Deserialize;
     use serde_json::{Value, json};
     use std::path::Path;
+
+    /// Runs with the same settings, which are a column of the table.
+    pub struct Runs {
+        pub name: String,
+        pub reports: Vec<RunReport>,
+    }
+
+    impl Runs {
+        /// Reads a JSON report, and names it after its file.
+        pub fn read(path: &Path) -> Result<Self, CliError> {
+            let compare::Column { name, reports } = compare::Column::read(path)?;
+            Ok(Self { name, reports: reports.into_iter().map(|report| report.run).collect() })
+        }
+
+        fn to_column(&self) -> compare::Column {
+            compare::Column { name: self.name.clone(), reports: self.reports.iter().cloned().map(FullReport::from).collect() }
+        }
+    }
+
+    /// What the runs are, and all their figures with the change relative to the first column.
+    pub fn side_by_side(columns: &[Runs]) -> String {
+        compare::side_by_side(&columns.iter().map(Runs::to_column).collect::<Vec<_>>())
+    }
+
+    /// Only some figures of the runs.
+    pub fn figures_side_by_side(columns: &[Runs], shown: &[Figure]) -> String {
+        compare::figures_side_by_side(&columns.iter().map(Runs::to_column).collect::<Vec<_>>(), shown)
+    }
 
     const POINTERS: [(Figure, &str); 19] = [
         (Figure::Blocks, "/blocks/count"),

@@ -1,7 +1,6 @@
 //! `rumormill compare`: prints the figures of runs side by side.
 
 pub use crate::compat::moved_from_compare::*;
-pub use crate::study::compare::{Runs, figures_side_by_side, side_by_side};
 
 use crate::error::CliError;
 use crate::output::guard::{Files, Force};

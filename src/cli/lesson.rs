@@ -6,7 +6,7 @@ use crate::own_path::own_path;
 use crate::session::display::configured_options;
 use crate::session::{self, signals};
 use crate::shutdown::{Reason, Shutdown};
-use crate::study::compare::{Runs, figures_side_by_side};
+use crate::study::compare::{Column, figures_side_by_side};
 use rumormill_scenario::preset::lessons::{self, Lesson, plain};
 use rumormill_scenario::preset_change;
 use rumormill_scenario::values::shell;
@@ -105,7 +105,7 @@ pub(super) fn run(arguments: &LessonArguments, shutdown: Shutdown) -> Result<Exi
         write_stdout(&format!("$ rumormill {}\n", shell::join(&words)));
         match &words[..] {
             ["compare", reports @ ..] => {
-                let reports = reports.iter().map(|report| Runs::read(&directory.path().join(report)));
+                let reports = reports.iter().map(|report| Column::read(&directory.path().join(report)));
                 let table = figures_side_by_side(&reports.collect::<Result<Vec<_>, _>>()?, lesson.figures);
                 write_stdout(&format!("\n{table}"));
             }

@@ -3,7 +3,9 @@
 use super::guard::{Files, Force};
 use super::{file, write_stderr, write_stdout};
 use crate::error::CliError;
-use rumormill_scenario::report::{ARRIVAL_COLUMNS, Report, RunReport, junit_of_suites, to_csv, to_dot, to_html, to_json};
+use rumormill_scenario::report::{
+    ARRIVAL_COLUMNS, FullReport, Report, RunReport, full_html, junit_of_suites, to_csv, to_dot, to_json,
+};
 use rumormill_scenario::state::Format;
 use rumormill_scenario::state::model::Snapshot;
 use rumormill_scenario::values::format::short_id;
@@ -87,7 +89,7 @@ impl ReportArguments {
             .junit
             .as_ref()
             .map_or(Ok(()), |path| file::write(path, report.junit()).map_err(|error| write_error("--junit", path, &error)));
-        let data = if self.report.is_some() { self.write_run(&report.data()) } else { Ok(()) };
+        let data = if self.report.is_some() { self.write_run(&report.full_data()) } else { Ok(()) };
         data.and(junit).and(self.write_arrivals(&mut None, |mut out| report.write_arrivals(&mut out)))
     }
 
@@ -117,22 +119,22 @@ impl ReportArguments {
     }
 
     /// Writes the report of one run, or of a class.
-    pub(crate) fn write_run(&self, run: &RunReport) -> Result<(), CliError> {
+    pub(crate) fn write_run(&self, run: &FullReport) -> Result<(), CliError> {
         self.write_report(std::slice::from_ref(run), || to_json(run))
     }
 
     /// Writes the reports of runs with different seeds. As JSON they are a list, even if there is only one.
-    pub(crate) fn write_runs(&self, runs: &[RunReport]) -> Result<(), CliError> {
+    pub(crate) fn write_runs(&self, runs: &[FullReport]) -> Result<(), CliError> {
         self.write_report(runs, || to_json(runs))
     }
 
-    fn write_report(&self, runs: &[RunReport], json: impl FnOnce() -> String) -> Result<(), CliError> {
+    fn write_report(&self, runs: &[FullReport], json: impl FnOnce() -> String) -> Result<(), CliError> {
         let Some(path) = &self.report else { return Ok(()) };
         let text = match (ReportFormat::named_by(path), runs) {
             (Some(ReportFormat::Json) | None, _) => json(),
-            (Some(ReportFormat::Html), _) => to_html(&runs.iter().map(|run| (seed_name(run), run)).collect::<Vec<_>>()),
-            (Some(ReportFormat::Dot), _) => to_dot(runs),
-            (Some(ReportFormat::Csv), [RunReport { ranking: Some(members), .. }]) => to_csv(members),
+            (Some(ReportFormat::Html), _) => full_html(&runs.iter().map(|run| (seed_name(run), run)).collect::<Vec<_>>()),
+            (Some(ReportFormat::Dot), _) => to_dot(&runs.iter().map(|report| report.run.clone()).collect::<Vec<_>>()),
+            (Some(ReportFormat::Csv), [run]) if let Some(members) = &run.ranking => to_csv(members),
             (Some(ReportFormat::Csv), _) => to_csv(runs),
         };
         file::write(path, text).map_err(|error| write_error("--report", path, &error))
@@ -234,7 +236,7 @@ fn disagreement_note(outcome: &Outcome) -> &'static str {
 #[derive(Serialize)]
 struct VerdictEvent {
     #[serde(flatten)]
-    report: RunReport,
+    report: FullReport,
     event: &'static str,
     agreed: bool,
     text: String,
@@ -250,7 +252,7 @@ impl VerdictEvent {
         let tips = &report.outcome.tips;
         let (height, tip) = tips.agreed().map(|(tip, height, _)| (*height, tip.to_string())).unzip();
         Self {
-            report: report.data(),
+            report: report.full_data(),
             event: "verdict",
             agreed: report.outcome.nodes_agree(),
             text: tips.describe(&report.plan.names),

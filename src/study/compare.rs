@@ -11,7 +11,7 @@ use rumormill_node::store::text_file::read_text;
 use rumormill_node::util::sanitize;
 use rumormill_scenario::measure::{Sample, may_be_chance, may_be_chance_in_pairs};
 use rumormill_scenario::preset::Figure;
-use rumormill_scenario::report::{RunReport, from_json_with, to_html};
+use rumormill_scenario::report::{FullReport, RunReport, from_full_json, full_html};
 use rumormill_scenario::state::model::Verdict;
 use std::fmt::Write;
 use std::path::{Path, PathBuf};
@@ -25,36 +25,32 @@ One run cannot show whether a difference is more than chance. For several runs i
 const MAX_REPORT: u64 = 1 << 30;
 
 /// Reads a figure from the report of a run.
-type Read<'a> = &'a dyn Fn(&RunReport) -> Option<f64>;
+type Read<'a> = &'a dyn Fn(&FullReport) -> Option<f64>;
 
 /// Runs with the same settings, which are a column of the table.
-pub struct Runs {
+pub(crate) struct Column {
     pub name: String,
-    pub reports: Vec<RunReport>,
+    pub reports: Vec<FullReport>,
 }
 
-impl Runs {
+impl Column {
     /// Reads a JSON report, and names it after its file.
-    pub fn read(path: &Path) -> Result<Self, CliError> {
+    pub(crate) fn read(path: &Path) -> Result<Self, CliError> {
         Self::read_with(path, |report| report)
     }
 
     /// The same with only what the table shows, which is a small part of each report.
     fn read_figures(path: &Path) -> Result<Self, CliError> {
-        Self::read_with(path, |RunReport { preset, seed, set, verdict, figures, nothing_checked, .. }| RunReport {
-            nothing_checked,
-            preset,
-            seed,
-            set,
-            verdict,
-            figures,
-            ..RunReport::default()
+        Self::read_with(path, |mut report| {
+            let RunReport { preset, seed, set, verdict, figures, nothing_checked, .. } = report.run;
+            report.run = RunReport { preset, seed, set, verdict, figures, nothing_checked, ..RunReport::default() };
+            report
         })
     }
 
-    fn read_with(path: &Path, keep: fn(RunReport) -> RunReport) -> Result<Self, CliError> {
+    fn read_with(path: &Path, keep: fn(FullReport) -> FullReport) -> Result<Self, CliError> {
         let text = read_text(path, MAX_REPORT).map_err(|error| invalid_report(path, format!("cannot be read: {error}")))?;
-        let reports = from_json_with(&text, keep).map_err(|error| invalid_report(path, error.to_string()))?;
+        let reports = from_full_json(&text, keep).map_err(|error| invalid_report(path, error.to_string()))?;
         Ok(Self { name: sanitize(&path.file_stem().unwrap_or_default().to_string_lossy()), reports })
     }
 
@@ -87,7 +83,7 @@ fn invalid_report(path: &Path, error: String) -> CliError {
 
 /// Prints the table of the reports in these files, and writes a page with their charts.
 pub(crate) fn run(paths: &[PathBuf], page: Option<&Path>) -> Result<(), CliError> {
-    let read = if page.is_some() { Runs::read } else { Runs::read_figures };
+    let read = if page.is_some() { Column::read } else { Column::read_figures };
     let mut columns = paths.iter().map(|path| read(path)).collect::<Result<Vec<_>, _>>()?;
     let names: Vec<_> = columns.iter().map(|column| column.name.clone()).collect();
     for (column, path) in columns.iter_mut().zip(paths) {
@@ -100,12 +96,12 @@ pub(crate) fn run(paths: &[PathBuf], page: Option<&Path>) -> Result<(), CliError
         write_stdout(ONE_RUN);
     }
     let Some(path) = page else { return Ok(()) };
-    let name = |column: &Runs, run: &RunReport| match &*changes(run) {
+    let name = |column: &Column, run: &RunReport| match &*changes(run) {
         "" => format!("{}, {}", column.name, seed_name(run)),
         changes => format!("{}: {changes}, {}", column.name, seed_name(run)),
     };
     let runs: Vec<_> = columns.iter().flat_map(|column| column.reports.iter().map(|run| (name(column, run), run))).collect();
-    output::file::write(path, to_html(&runs)).map_err(|error| write_error("--html", path, &error))
+    output::file::write(path, full_html(&runs)).map_err(|error| write_error("--html", path, &error))
 }
 
 /// The settings that differ from the preset.
@@ -179,17 +175,20 @@ const fn title(figure: Figure) -> &'static str {
 }
 
 /// What the runs are, and all their figures with the change relative to the first column.
-pub fn side_by_side(columns: &[Runs]) -> String {
+pub(crate) fn side_by_side(columns: &[Column]) -> String {
     let values = |figure| columns.iter().flat_map(|column| &column.reports).filter_map(move |run| run.figures.get(figure));
     let is_zero = |figure: &Figure| values(*figure).all(|value| value == 0.0);
     // Runs without blocks have nothing to say about them.
     let is_chainless = [Figure::Blocks, Figure::LowestHeight].iter().all(is_zero);
     let shown: Vec<_> = Figure::VARIANTS.iter().copied().filter(|figure| !is_chainless || !is_zero(figure)).collect();
-    format_rows(columns, [properties(columns), protocol_values(columns), figures(columns, &shown)].concat())
+    format_rows(
+        columns,
+        [properties(columns), protocol_values(columns), protocol_figures(columns), figures(columns, &shown)].concat(),
+    )
 }
 
 /// Only some figures of the runs.
-pub fn figures_side_by_side(columns: &[Runs], shown: &[Figure]) -> String {
+pub(crate) fn figures_side_by_side(columns: &[Column], shown: &[Figure]) -> String {
     format_rows(columns, figures(columns, shown))
 }
 
@@ -205,28 +204,28 @@ fn plain_cell(text: String) -> [String; 3] {
 }
 
 /// What the runs are, where they differ, and whether they met their expectations.
-fn properties(columns: &[Runs]) -> Vec<Row> {
-    let preset = |run: &RunReport| run.preset.clone();
-    let first = |text: &dyn Fn(&RunReport) -> String| -> Vec<String> {
+fn properties(columns: &[Column]) -> Vec<Row> {
+    let preset = |run: &FullReport| run.preset.clone();
+    let first = |text: &dyn Fn(&FullReport) -> String| -> Vec<String> {
         let texts = columns.iter().map(|column| column.reports.first().map(text).unwrap_or_default());
         texts.map(|text| if text.is_empty() { "--".to_owned() } else { sanitize(&text) }).collect()
     };
-    let seeds = |column: &Runs| match &column.reports[..] {
+    let seeds = |column: &Column| match &column.reports[..] {
         [run] => run.seed.map_or_else(|| "--".to_owned(), |seed| seed.to_string()),
         runs => format!("{} seeds", runs.len()),
     };
-    let met = |column: &Runs| match &column.reports[..] {
+    let met = |column: &Column| match &column.reports[..] {
         [run] => run.verdict.into_str().to_owned(),
         runs => format!("met in {} of {}", runs.iter().filter(|run| run.verdict == Verdict::Met).count(), runs.len()),
     };
-    let unchecked = |column: &Runs| column.reports.iter().filter(|run| run.nothing_checked).count();
+    let unchecked = |column: &Column| column.reports.iter().filter(|run| run.nothing_checked).count();
     let has_unchecked = columns.iter().any(|column| unchecked(column) > 0);
     let has_changes = columns.iter().filter_map(|column| column.reports.first()).any(|run| !changes(run).is_empty());
     let differ = |texts: &[String]| texts.windows(2).any(|pair| pair[0] != pair[1]);
     let (presets, seeds): (_, Vec<_>) = (first(&preset), columns.iter().map(seeds).collect());
     let rows = [
         differ(&presets).then(|| row("preset", presets)),
-        has_changes.then(|| row("changed", first(&changes))),
+        has_changes.then(|| row("changed", first(&|run| changes(run)))),
         differ(&seeds).then(|| row("seed", seeds)),
         Some(row("verdict", columns.iter().map(met))),
         has_unchecked.then(|| row("  nothing checked", columns.iter().map(|column| format!("in {}", unchecked(column))))),
@@ -235,11 +234,11 @@ fn properties(columns: &[Runs]) -> Vec<Row> {
 }
 
 /// The figures that are shown and that a run has. An indented title makes sense only below that of its group, so it gets this heading.
-fn figures(columns: &[Runs], shown: &[Figure]) -> Vec<Row> {
+fn figures(columns: &[Column], shown: &[Figure]) -> Vec<Row> {
     let (mut rows, mut heading) = (Vec::new(), None);
     for &figure in Figure::VARIANTS {
         let (title, format) = style(figure);
-        let own = figure_row(columns, (title, format), &|run| run.figures.get(figure)).filter(|_| shown.contains(&figure));
+        let own = figure_row(columns, (title, format), &|run| measured(run, figure)).filter(|_| shown.contains(&figure));
         if !is_detail(figure) {
             heading = own.is_none().then(|| row(title, columns.iter().map(|_| String::new())));
         }
@@ -251,8 +250,34 @@ fn figures(columns: &[Runs], shown: &[Figure]) -> Vec<Row> {
     rows
 }
 
+/// Only a protocol knows which of its messages are repeats, so a run whose protocol doesn't say can't have had none.
+fn measured(run: &FullReport, figure: Figure) -> Option<f64> {
+    let value = run.figures.get(figure)?;
+    let hides_duplicates = run.protocol.is_some_and(|protocol| protocol.duplicates.is_none());
+    let is_unknown = figure == Figure::Duplicates && value == 0.0 && hides_duplicates;
+    (!is_unknown).then_some(value)
+}
+
+/// The protocols' own traffic, and how their published messages and rumors spread.
+fn protocol_figures(columns: &[Column]) -> Vec<Row> {
+    let count = Figure::MessagesSent.formatter();
+    let time = Figure::BlockTimeToMost.formatter();
+    let figures: [(&str, Format, Read<'_>); 9] = [
+        ("protocol messages", count, &|run| Some(run.protocol?.messages as f64)),
+        ("protocol bytes", Figure::BytesSent.formatter(), &|run| Some(run.protocol?.bytes as f64)),
+        ("published messages", count, &|run| run.figures.published.count.filter(|count| *count > 0).map(|count| count as f64)),
+        ("  coverage", Figure::StaleRate.formatter(), &|run| run.protocol?.coverage),
+        ("  reached 50% of nodes", time, &|run| Some(run.figures.published.p50_us? as f64)),
+        ("  reached 95% of nodes", time, &|run| Some(run.figures.published.p95_us? as f64)),
+        ("  reached all nodes", time, &|run| Some(run.figures.published.all_us? as f64)),
+        ("  hops", count, &|run| run.figures.published.hops.map(f64::from)),
+        ("  duplicates", count, &|run| Some(run.protocol?.duplicates? as f64)),
+    ];
+    figures.into_iter().filter_map(|(title, format, read)| figure_row(columns, (title, format), read)).collect()
+}
+
 /// The numbers that protocols have set, each as the mean of the nodes.
-fn protocol_values(columns: &[Runs]) -> Vec<Row> {
+fn protocol_values(columns: &[Column]) -> Vec<Row> {
     let names: SmallSet<_> =
         columns.iter().flat_map(|column| &column.reports).flat_map(|run| run.figures.values.keys()).collect();
     let format: Format = |number| ProtocolValue::from(number).to_string();
@@ -261,7 +286,7 @@ fn protocol_values(columns: &[Runs]) -> Vec<Row> {
 }
 
 /// The row of a figure, if a run has it.
-fn figure_row(columns: &[Runs], (title, format): (&str, Format), figure: Read<'_>) -> Option<Row> {
+fn figure_row(columns: &[Column], (title, format): (&str, Format), figure: Read<'_>) -> Option<Row> {
     let values: Vec<_> = columns.iter().map(|column| column.values(figure)).collect();
     let first = values.first().filter(|_| values.iter().any(|values| !values.is_empty()))?;
     let cell = |(position, values): (usize, &Vec<f64>)| {
@@ -285,7 +310,7 @@ fn figure_row(columns: &[Runs], (title, format): (&str, Format), figure: Read<'_
 }
 
 /// Aligns the rows below the names of the columns.
-fn format_rows(columns: &[Runs], rows: Vec<Row>) -> String {
+fn format_rows(columns: &[Column], rows: Vec<Row>) -> String {
     let has_means = columns.iter().any(|column| column.reports.len() > 1);
     let names = row(if has_means { "mean ±95% CI (SD)" } else { "" }, columns.iter().map(|column| column.name.clone()));
     let rows = [vec![names], rows].concat();
@@ -303,18 +328,18 @@ mod tests {
     use super::*;
     use serde_json::{Value, json};
 
-    fn report(fields: Value) -> RunReport {
-        serde_json::from_value(fields).unwrap()
+    fn report(fields: Value) -> FullReport {
+        serde_json::from_value::<RunReport>(fields).unwrap().into()
     }
 
-    fn run(p95: u64, bytes: u64) -> RunReport {
+    fn run(p95: u64, bytes: u64) -> FullReport {
         report(json!({ "verdict": "met", "figures": { "blocks": { "count": 40, "p95_us": p95 }, "bytes_sent": bytes } }))
     }
 
     #[test]
     fn runs_are_shown_side_by_side() {
-        let one = Runs { name: "a".to_owned(), reports: vec![run(80_000, 1_000_000)] };
-        let several = Runs { name: "b".to_owned(), reports: vec![run(90_000, 500_000), run(110_000, 500_000)] };
+        let one = Column { name: "a".to_owned(), reports: vec![run(80_000, 1_000_000)] };
+        let several = Column { name: "b".to_owned(), reports: vec![run(90_000, 500_000), run(110_000, 500_000)] };
         let table = side_by_side(&[one, several]);
         let line = |title: &str| {
             let line = table.lines().find(|line| line.trim_start().starts_with(title)).unwrap();
@@ -331,7 +356,7 @@ mod tests {
     #[test]
     fn selected_figures_have_the_columns_that_they_need() {
         let columns = [[80_000, 81_000, 82_000], [80_000, 3_100_000, 81_000]]
-            .map(|times| Runs { name: "a long name".to_owned(), reports: times.map(|time| run(time, 1_000_000)).into() });
+            .map(|times| Column { name: "a long name".to_owned(), reports: times.map(|time| run(time, 1_000_000)).into() });
         assert!(side_by_side(&columns).contains("verdict") && side_by_side(&columns).contains("may be chance"));
         let selected = figures_side_by_side(&columns, &[Figure::BytesSent]);
         let expected = [
@@ -346,7 +371,7 @@ mod tests {
     /// The cells of the row `bytes sent`, for columns with these values.
     fn compared(columns: &[&[Value]]) -> String {
         let run = |bytes: &Value| report(json!({ "figures": { "bytes_sent": bytes } }));
-        let column = |values: &&[Value]| Runs { name: "a".to_owned(), reports: values.iter().map(run).collect() };
+        let column = |values: &&[Value]| Column { name: "a".to_owned(), reports: values.iter().map(run).collect() };
         let table = side_by_side(&columns.iter().map(column).collect::<Vec<_>>());
         let row = table.lines().find(|line| line.starts_with("bytes sent")).unwrap();
         row.split_whitespace().skip(2).collect::<Vec<_>>().join(" ")
@@ -377,7 +402,7 @@ mod tests {
         let column = |first_seed: u64, loss: fn(u64) -> u64| {
             let run =
                 |(seed, blocks): (u64, u64)| report(json!({ "seed": seed, "figures": { "chain_growth": blocks - loss(seed) } }));
-            Runs { name: "a".to_owned(), reports: (first_seed..).zip(blocks).map(run).collect() }
+            Column { name: "a".to_owned(), reports: (first_seed..).zip(blocks).map(run).collect() }
         };
         let is_chance =
             |first_seed| side_by_side(&[column(1, |_| 0), column(first_seed, |seed| 2 + seed % 2)]).contains("chance");
@@ -387,7 +412,7 @@ mod tests {
     #[test]
     fn texts_of_a_report_cannot_control_the_terminal() {
         let reports = vec![report(json!({ "set": ["\u{1b}[2J"] }))];
-        let table = side_by_side(&[Runs { name: "a".to_owned(), reports }]);
+        let table = side_by_side(&[Column { name: "a".to_owned(), reports }]);
         assert!(table.contains("[2J") && !table.contains('\u{1b}'), "{table}");
     }
 
@@ -397,9 +422,9 @@ mod tests {
         let path = directory.path().join("x.json");
         for (text, error) in [("{}", "not a report of a run"), ("[]", "not a report of a run"), ("{", "not a report")] {
             std::fs::write(&path, text).unwrap();
-            let Err(found) = Runs::read(&path) else { panic!("{text} is accepted") };
+            let Err(found) = Column::read(&path) else { panic!("{text} is accepted") };
             assert!(found.to_string().contains(error), "{found}");
         }
-        assert!(Runs::read(&directory.path().join("missing.json")).is_err());
+        assert!(Column::read(&directory.path().join("missing.json")).is_err());
     }
 }

@@ -12,7 +12,7 @@ use rumormill_scenario::preset::EngineKind;
 use rumormill_scenario::preset::{AttackKind, Fault};
 use rumormill_scenario::report::Figures;
 use rumormill_scenario::report::{
-    ABSENT_EVENTS, RunReport, csv_cells, preset_hash, preset_hash_of_0_1_0, sort_columns, text_cell,
+    FullReport, ProtocolFigures, RunReport, absent_cell, csv_cells, preset_hash, preset_hash_of_0_1_0, sort_columns, text_cell,
 };
 use rumormill_scenario::{BUILT_IN, Preset, PresetError, preset_change};
 use serde::Serialize;
@@ -195,7 +195,7 @@ impl Study {
         names.join(", ")
     }
 
-    /// Makes the programs of protocols a part of the study's identity, and adds columns for the values that protocols set. The columns are
+    /// Makes the programs of protocols a part of the study's identity, and adds columns for their figures and values. Those of values are
     /// needed before the first row, so they are those of an extra run with the first setting and seed, and those that expectations name.
     ///
     /// Returns false if that run was cut short. Its columns could then differ from those of the other parts of the study.
@@ -219,10 +219,11 @@ impl Study {
             return Ok(false);
         }
 
-        let mut values: BTreeMap<_, _> = first.map(|first| first.report.figures.values).unwrap_or_default();
+        let mut values: BTreeMap<_, _> = first.map(|first| first.report.run.figures.values).unwrap_or_default();
         let expected = self.base.expectations.iter().filter_map(|expectation| expectation.what.value_name());
         values.extend(expected.map(|name| (name.to_owned(), Default::default())));
-        let columns: Vec<_> = csv_cells(&json!({ "values": values })).into_iter().map(|(name, _)| name).collect();
+        let cells = csv_cells(&json!({ "values": values, "protocol": ProtocolFigures::default() }));
+        let columns: Vec<_> = cells.into_iter().map(|(name, _)| name).collect();
         self.figures.extend_from_slice(&columns);
         self.columns.extend(columns);
         let keys = keys_of(&self.columns).len();
@@ -343,7 +344,7 @@ impl Study {
     }
 
     /// The cells of a run. Without a report, it crashed.
-    pub(crate) fn row(&self, run: usize, report: Option<&RunReport>) -> Vec<String> {
+    pub(crate) fn row(&self, run: usize, report: Option<&FullReport>) -> Vec<String> {
         let known = match report {
             Some(report) => csv_cells(report),
             None => {
@@ -355,13 +356,12 @@ impl Study {
             }
         };
         let known: HashMap<_, _> = known.into_iter().collect();
-        let missing = |name: &str| {
-            let is_optional = name.starts_with("values_") || name.starts_with("nat_") || name == "drawn";
-            if report.is_some() && !is_optional { ABSENT_EVENTS } else { "" }
-        };
         let mut row = self.key_cells(self.setting(run));
         row.extend([THIS_VERSION.to_owned(), self.setting_hash(self.setting(run))]);
-        row.extend(self.columns[row.len()..].iter().map(|name| known.get(name).map_or(missing(name), String::as_str).to_owned()));
+        for name in &self.columns[row.len()..] {
+            let absent = if report.is_some() { absent_cell(name) } else { "" };
+            row.push(known.get(name).map_or(absent, String::as_str).to_owned());
+        }
         row
     }
 

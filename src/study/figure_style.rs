@@ -6,6 +6,8 @@ use rumormill_scenario::measure::Sample;
 
 /// The most important figures in their order, with their titles. A table in a terminal has only these.
 pub(super) const MAIN: &[(&str, &str)] = &[
+    ("protocol_coverage", "Coverage"),
+    ("protocol_bytes", "Protocol bytes"),
     ("nat_reachable_share", "Reachable nodes"),
     ("nat_punch_rate", "Successful hole punching"),
     ("double_spend_rate", "Successful double spends"),
@@ -31,6 +33,8 @@ const LEADS: &[(&str, &str)] = &[
     ("bans_first_us", "the time to the first ban of an adversary"),
     ("stale_rate", "the stale rate"),
     (FAILURE_RATE, "the share of failed runs"),
+    ("protocol_coverage", "the coverage"),
+    ("protocol_bytes", "the protocol's traffic"),
     ("published_p95_us", "a message's time to 95% of the nodes"),
     ("blocks_p95_us", "a block's time to 95% of the nodes"),
     ("reorg_depth", "the depth of the deepest reorg"),
@@ -59,7 +63,7 @@ pub(super) fn is_protocol_mean(column: &str) -> bool {
 
 /// Whether a figure is between 0 and 1.
 pub(super) fn is_share(column: &str) -> bool {
-    column.ends_with("_rate") || column.ends_with("_share")
+    column.ends_with("_rate") || column.ends_with("_share") || column == "protocol_coverage"
 }
 
 /// A figure within a sentence: `the stale rate`.
@@ -117,7 +121,9 @@ impl Unit {
         let units: &[_] = match column {
             _ if column.ends_with("_us") => &[(1e3, " ms"), (1e6, " s")],
             _ if is_share(column) => &[(0.01, "%")],
-            _ if column.starts_with("bytes") => &[(1.0, " B"), (1e3, " kB"), (1e6, " MB"), (1e9, " GB")],
+            _ if column.starts_with("bytes") || column == "protocol_bytes" => {
+                &[(1.0, " B"), (1e3, " kB"), (1e6, " MB"), (1e9, " GB")]
+            }
             _ => &[(1.0, "")],
         };
         let (size, suffix) = *units.iter().rfind(|(size, _)| *size <= value.abs()).unwrap_or(&units[0]);

@@ -1,6 +1,6 @@
 //! `cluster --seeds`: one preset with several seeds, and the mean of the results.
 
-use super::compare::{self, Runs};
+use super::compare::{self, Column};
 use super::runs::{self, FinishedRun};
 use super::seed_list::Seeds;
 use super::seeds_summary;
@@ -10,7 +10,7 @@ use crate::output::progress::replace_line;
 use crate::output::{report, write_stderr, write_stdout};
 use crate::session::cluster::{ClusterPlan, ClusterSettings, backend_for_seed, exit_code};
 use crate::shutdown::{Reason, Shutdown};
-use rumormill_scenario::report::{NOTHING_CHECKED, RunReport, junit_suite_without_result};
+use rumormill_scenario::report::{FullReport, NOTHING_CHECKED, junit_suite_without_result};
 use rumormill_scenario::state::Format;
 use rumormill_scenario::values::format::plural;
 use rumormill_scenario::{Outcome, Preset, RunListener};
@@ -97,7 +97,7 @@ struct Results<'a> {
     preset: &'a Preset,
     shutdown: &'a Shutdown,
     stops_at_failure: bool,
-    reports: Vec<RunReport>,
+    reports: Vec<FullReport>,
     junit_suites: Vec<String>,
     arrivals: Option<Output>,
     /// Runs without a result, because their program was killed.
@@ -195,7 +195,7 @@ impl<'a> Results<'a> {
 
         if completed > 0 {
             let name = if is_missing { format!("{completed} of {count} runs") } else { plural(count, "run", "runs") };
-            let runs = Runs { name, reports: std::mem::take(&mut self.reports) };
+            let runs = Column { name, reports: std::mem::take(&mut self.reports) };
             if !self.is_json() {
                 write_stdout(&format!("\n{}", compare::side_by_side(std::slice::from_ref(&runs))));
             }

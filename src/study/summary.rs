@@ -147,6 +147,7 @@ pub(super) fn read(study: &Study, results: &mut Results) -> Result<Summary, CliE
         let mut values = Vec::with_capacity(positions.len());
         for (name, position) in study.figures.iter().zip(&positions) {
             values.push(match position {
+                Some(position) if name == "duplicates" && row[*position] == "0" && hides_duplicates(study, row) => f64::NAN,
                 Some(position) => read_figure(name, &row[*position])?,
                 None if name == FAILURE_RATE => f64::from(has_failed),
                 None => f64::NAN,
@@ -156,6 +157,11 @@ pub(super) fn read(study: &Study, results: &mut Results) -> Result<Summary, CliE
         Ok(true)
     })?;
     Ok(Summary { groups, version: version.unwrap_or_else(|| THIS_VERSION.to_owned()), is_done, others, failures })
+}
+
+/// Whether a run's protocol has sent messages without saying which of them were repeats.
+fn hides_duplicates(study: &Study, row: &[String]) -> bool {
+    !study.cell(row, "protocol_messages").is_empty() && study.cell(row, "protocol_duplicates").is_empty()
 }
 
 /// The number in a cell. That of a figure which the run does not have is empty, and gives NaN.

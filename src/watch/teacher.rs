@@ -80,7 +80,7 @@ pub(crate) async fn run(watch: &Watch<'_>, port: u16, shutdown: Shutdown) -> Res
         report::print_summary(&last, None, watch.record);
     }
     if let Some((results, path)) = results.zip(watch.report) {
-        reports.write_run(&results)?;
+        reports.write_run(&results.into())?;
         write_stderr(format_args!("the report is in {}", path.display()));
     }
     Ok(reason.exit_code())

@@ -43,6 +43,7 @@ mod remote;
 mod replay;
 mod results;
 mod resumed_cluster;
+mod rumors;
 mod scripting;
 mod slow_readers;
 mod stop;

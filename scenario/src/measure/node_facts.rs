@@ -1,6 +1,6 @@
 //! What is known of one node, collected from its events.
 
-use super::traffic::{KindTotals, Traffic};
+use super::traffic::{KindTotals, Traffic, is_of_protocol};
 use crate::state::NodePayments;
 use rumormill_node::chain::{BlockId, NodeId};
 use rumormill_node::proto::{ConnectionId, Direction, Event, KindCount, PeerTraffic, SyncPhase};
@@ -34,6 +34,8 @@ pub(super) struct NodeFacts {
     /// Hashes per second.
     pub(super) tries: u64,
     pub(super) payments: NodePayments,
+    /// Among the messages of protocols, since its start.
+    pub(super) protocol_duplicates: u64,
     connections: SmallMap<ConnectionId, OpenConnection>,
     duplicates: u64,
     /// The latest counts, in the order of the node's reports.
@@ -85,6 +87,8 @@ impl NodeFacts {
                 }
                 traffic.duplicates = duplicates.saturating_sub(std::mem::replace(&mut self.duplicates, *duplicates));
                 self.count_messages(messages, totals);
+                let of_protocols = messages.iter().filter(|counts| is_of_protocol(&counts.kind));
+                self.protocol_duplicates = of_protocols.map(|counts| counts.duplicates).fold(0, u64::saturating_add);
             }
             Event::BlockReceived { .. } => {
                 traffic.deliveries = 1;

@@ -1,4 +1,4 @@
-//! How long blocks or transactions take to reach the nodes, and over how many hops.
+//! How long blocks, transactions or published messages take to reach the nodes, and over how many hops.
 
 use super::histogram::{Histogram, lower_median};
 use rumormill_node::proto::Time;
@@ -28,6 +28,8 @@ struct Trace {
     /// Hops to each node. Empty once all nodes have the item.
     hops: Vec<u8>,
     reached: u32,
+    /// The nodes that were running when a message was published. No more than these count for its coverage.
+    audience: u32,
     max_hops: u8,
     /// How many of [`PERCENTAGES`] it has reached.
     stages: usize,
@@ -56,6 +58,9 @@ pub struct Propagation {
     pub arrivals: Vec<Histogram>,
     /// The region of each node as its position in `arrivals`; 0 for none.
     regions: Vec<usize>,
+    /// The sum of the audiences of all published messages, and how many of those nodes they have reached.
+    audience: u64,
+    covered: u64,
 }
 
 impl Propagation {
@@ -140,6 +145,23 @@ impl Propagation {
         true
     }
 
+    /// A node published a message, or started a rumor, while `running` honest nodes were running.
+    pub(super) fn on_published(&mut self, id: &[u8; 32], at: Time, node: u32, running: u32) {
+        if !self.on_created(id, at, node) {
+            // Several nodes can start the same rumor.
+            self.on_received(id, at, node, None, running);
+        } else if let Some(trace) = self.traces.get_mut(&id_prefix(id)) {
+            trace.audience = running.max(1);
+            self.audience += u64::from(trace.audience);
+            self.covered += 1;
+        }
+    }
+
+    /// The share of the running nodes that a published message has reached, on average.
+    pub(crate) fn coverage(&self) -> Option<f64> {
+        (self.audience > 0).then(|| self.covered as f64 / self.audience as f64)
+    }
+
     /// A node received an item while `running` honest nodes were running. Returns the time since its creation if this was the last of
     /// them, and the times of the item count.
     pub(super) fn on_received(
@@ -156,6 +178,7 @@ impl Propagation {
         *hops = sender_hops.unwrap_or(0).saturating_add(1).min(NOT_REACHED - 1);
         trace.max_hops = trace.max_hops.max(*hops);
         trace.reached += 1;
+        self.covered += u64::from(trace.reached <= trace.audience);
         let elapsed = at.since(trace.created);
         let region = self.regions.get(node as usize).copied().unwrap_or(0);
         let is_decided = trace.undecided.as_mut().map(|undecided| undecided.push((elapsed, region))).is_none();

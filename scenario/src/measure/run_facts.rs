@@ -69,6 +69,8 @@ pub struct RunFacts {
     pub(super) transfers: Transfers,
     pub(super) events: EventCounts,
     pub(crate) own_payments: OwnPayments,
+    /// Repeated copies of published messages and rumors.
+    pub(crate) protocol_duplicates: u64,
     warm_up_traffic: Traffic,
 }
 
@@ -221,7 +223,10 @@ impl RunFacts {
             self.block_history.on_first_start(height);
         }
         self.transfers.on_event(event, &mut node.payments, &mut self.planned_transfers);
+        let known_duplicates = node.protocol_duplicates;
         let traffic = node.on_event(&event.event, &mut self.messages);
+        let new_duplicates = node.protocol_duplicates.saturating_sub(known_duplicates);
+        self.protocol_duplicates = self.protocol_duplicates.saturating_add(new_duplicates);
         self.traffic.add(traffic);
 
         self.track_nodes(event);
@@ -317,9 +322,7 @@ impl RunFacts {
                     self.transactions.on_created(&id.0, at, node);
                 }
             }
-            Event::Published { id, from: None, .. } if is_honest => {
-                self.published.on_created(&id.0, at, node);
-            }
+            Event::Published { id, from: None, .. } if is_honest => self.published.on_published(&id.0, at, node, running),
             Event::Published { id, from: Some(connection), .. } if is_honest => {
                 let from = self.network.peer_of(node, *connection);
                 self.published.on_received(&id.0, at, node, from, running);
@@ -370,6 +373,7 @@ impl RunFacts {
         self.planned_messages = (0, 0);
         self.warm_up_traffic.add(std::mem::take(&mut self.traffic));
         self.messages.clear();
+        self.protocol_duplicates = 0;
         self.events.end_warm_up();
     }
 

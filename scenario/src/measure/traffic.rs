@@ -1,5 +1,17 @@
 //! Totals of the messages that nodes have sent and received.
 
+use rumormill_node::wire::MessageKind;
+
+/// The messages of protocols, and those with which nodes confirm and relay them.
+const PROTOCOL_KINDS: [MessageKind; 6] = [
+    MessageKind::Custom,
+    MessageKind::Receipt,
+    MessageKind::Publish,
+    MessageKind::AnnouncePublished,
+    MessageKind::GetPublished,
+    MessageKind::Prune,
+];
+
 /// Traffic sent by one or more nodes, and what they received: a message without new content is a duplicate, otherwise a delivery.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Traffic {
@@ -26,4 +38,21 @@ pub struct KindTotals {
     pub received: u64,
     /// Of the received ones.
     pub bytes: u64,
+}
+
+/// Nodes count a protocol's messages under its name and their kind, with a space between them. No other kind has one.
+pub(crate) fn is_of_protocol(kind: &str) -> bool {
+    kind.contains(' ') || PROTOCOL_KINDS.iter().any(|known| known.name() == kind)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_the_listed_kinds_of_the_wire_belong_to_protocols() {
+        for kind in MessageKind::ALL {
+            assert_eq!(is_of_protocol(kind.name()), PROTOCOL_KINDS.contains(kind), "{kind:?}");
+        }
+    }
 }

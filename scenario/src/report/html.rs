@@ -1,6 +1,6 @@
 //! Reports as a page with charts. The page contains the reports as JSON, and its scripts draw them.
 
-use super::RunReport;
+use super::{FullReport, RunReport};
 use crate::measure::student_t;
 use serde::Serialize;
 use serde_json::{Value, json};
@@ -19,6 +19,11 @@ const NOT_ON_PAGE: [&str; 2] = ["links", "heights"];
 
 /// One or more reports as a page without references to other files. `runs` has a name for each report.
 pub fn to_html(runs: &[(String, &RunReport)]) -> String {
+    html_page(runs)
+}
+
+/// The same with the figures of protocols.
+pub fn full_html(runs: &[(String, &FullReport)]) -> String {
     html_page(runs)
 }
 

@@ -1,6 +1,6 @@
 //! Reports as JSON: an object for one run, or a list for several.
 
-use super::RunReport;
+use super::{FullReport, RunReport};
 use serde::Serialize;
 use serde_json::Value;
 use serde_json::value::RawValue;
@@ -33,12 +33,24 @@ pub fn from_json(text: &str) -> Result<Vec<RunReport>, ReadError> {
 /// # Errors
 /// If the text is not JSON, has no run, or has a field of another type.
 pub fn from_json_with<T>(text: &str, keep: impl Fn(RunReport) -> T) -> Result<Vec<T>, ReadError> {
+    from_full_json(text, |report| keep(report.run))
+}
+
+/// The same with the figures of protocols.
+///
+/// # Errors
+/// If the text is not JSON, has no run, or has a field of another type.
+pub fn from_full_json<T>(text: &str, keep: impl Fn(FullReport) -> T) -> Result<Vec<T>, ReadError> {
     let is_list = text.trim_start().starts_with('[');
     let runs: Vec<&RawValue> = if is_list { serde_json::from_str(text)? } else { vec![serde_json::from_str(text)?] };
     let read = |run: &&RawValue| {
         let run: Value = serde_json::from_str(run.get())?;
         // All other fields may be missing.
-        if run["figures"].is_object() { Ok(keep(serde_json::from_value(run)?)) } else { Err(ReadError::NoRun) }
+        if !run["figures"].is_object() {
+            return Err(ReadError::NoRun);
+        }
+        let protocol = serde_json::from_value(run["protocol"].clone())?;
+        Ok(keep(FullReport { run: serde_json::from_value(run)?, protocol }))
     };
     if runs.is_empty() { Err(ReadError::NoRun) } else { runs.iter().map(read).collect() }
 }

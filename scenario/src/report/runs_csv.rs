@@ -8,6 +8,12 @@ use serde_json::{Value, json};
 /// The cell of a kind of events that a report does not have: it lists only those that occurred.
 pub const ABSENT_EVENTS: &str = "0";
 
+/// The cell of a column that only other reports have. It is empty where that means that nothing was measured.
+pub fn absent_cell(column: &str) -> &'static str {
+    let is_unknown = ["values_", "nat_", "protocol_", "drawn"].iter().any(|start| column.starts_with(start));
+    if is_unknown { "" } else { ABSENT_EVENTS }
+}
+
 /// A header, and a line for each report, or for each member in the ranking of a class.
 pub fn to_csv(rows: &[impl Serialize]) -> String {
     let rows: Vec<_> = rows.iter().map(csv_cells).collect();
@@ -19,7 +25,11 @@ pub fn to_csv(rows: &[impl Serialize]) -> String {
     }
     sort_columns(&mut columns);
     let line = |row: &Vec<(String, String)>| {
-        csv_line(columns.iter().map(|column| row.iter().find(|(name, _)| name == column).map_or(ABSENT_EVENTS, |(_, cell)| cell)))
+        csv_line(
+            columns
+                .iter()
+                .map(|column| row.iter().find(|(name, _)| name == column).map_or(absent_cell(column), |(_, cell)| cell)),
+        )
     };
     std::iter::once(csv_line(&columns)).chain(rows.iter().map(line)).collect()
 }
@@ -86,6 +96,12 @@ mod tests {
              \"A \"\"ring\"\", small\",1,a = 1; b = 2,,12,0.5,3,0\n\
              \"A \"\"ring\"\", small\",2,a = 1; b = 2,,12,0.5,4,1\n"
         );
+    }
+
+    #[test]
+    fn what_a_run_has_not_measured_is_empty() {
+        let measured = json!({ "seed": 1, "protocol": { "coverage": 0.5 }, "figures": { "values": { "round": { "mean": 2 } } } });
+        assert_eq!(to_csv(&[measured, json!({ "seed": 2 })]), "seed,values_round_mean,protocol_coverage\n1,2,0.5\n2,,\n");
     }
 
     #[test]

@@ -1,7 +1,7 @@
 //! The end of a run in plain words, for a person at a terminal. Scripts get the lines of [`Report::text`], which must not change.
 
 use super::text::protocol_values;
-use super::{Figures, NOTHING_CHECKED, Report, RunReport, format_expectation};
+use super::{Figures, NOTHING_CHECKED, ProtocolFigures, Report, RunReport, format_expectation};
 use crate::measure::{PastFault, Propagation};
 use crate::state::model::{ExpectationLine, Snapshot, Verdict};
 use crate::values::format::{bytes, coins, exact, format_duration, id_prefix, millis, plural};
@@ -96,8 +96,10 @@ impl Report<'_> {
         lines.extend(payments(figures));
         lines.extend(data.load_limits.iter().map(|limit| format!("{limit}.")));
 
+        let protocol = ProtocolFigures::of(self.facts);
         if let Some(count @ 1..) = figures.published.count {
             lines.push(format!("{} published.", plural(count, "message was", "messages were")));
+            lines.extend(protocol.as_ref().and_then(coverage));
             lines.extend(self.spread("message", &self.facts.published));
         }
         if let Some(nat) = figures.nat.filter(|nat| nat.punch_attempts > 0) {
@@ -106,6 +108,9 @@ impl Report<'_> {
         }
         if let Some((count @ 1.., size)) = figures.messages_sent.zip(figures.bytes_sent) {
             lines.push(format!("The nodes sent {} ({}).", plural(count, "message", "messages"), bytes(size)));
+        }
+        if let Some(ProtocolFigures { messages: count @ 1.., bytes: size, .. }) = protocol {
+            lines.push(format!("The protocol accounts for {} of them ({}).", exact(count), bytes(size)));
         }
 
         let values = protocol_values(self.facts);
@@ -252,6 +257,13 @@ fn faults(faults: &[PastFault]) -> Vec<String> {
         lines.push(format!("  {} followed.", plural(more as u64, "more fault", "more faults")));
     }
     lines
+}
+
+fn coverage(protocol: &ProtocolFigures) -> Option<String> {
+    // Rounding up would claim that all were reached.
+    let percent = (protocol.coverage? * 100.0).floor();
+    let duplicates = plural(protocol.duplicates?, "duplicate", "duplicates");
+    Some(format!("On average, a message reached {percent}% of the nodes, with {duplicates} in the whole run."))
 }
 
 fn payments(figures: &Figures) -> Vec<String> {

@@ -1,7 +1,7 @@
 //! The report as lines of text, which scripts depend on.
 
 use super::collect::{arrival_times, configured_round_trip};
-use super::{COMMIT, Report, load_limits};
+use super::{COMMIT, ProtocolFigures, Report, load_limits};
 use crate::catalogue::Measure;
 use crate::measure::{DoubleSpends, FeeBand, Histogram, Propagation, RunFacts, Scope, Traffic, ValueTotals};
 use crate::state::model::{ExpectationLine, Verdict};
@@ -104,6 +104,9 @@ impl Report<'_> {
         if self.facts.published.created > 0 {
             let _ = writeln!(text, "published messages: {}", format_propagation(&self.facts.published));
         }
+        if let Some(protocol) = ProtocolFigures::of(self.facts) {
+            let _ = writeln!(text, "protocol: {}", format_protocol(&protocol));
+        }
         for value in protocol_values(self.facts) {
             let _ = writeln!(text, "{value}");
         }
@@ -180,6 +183,15 @@ pub(super) fn protocol_values(facts: &RunFacts) -> Vec<String> {
         lines.push(format!("{name}: {values} ({})", format::plural(nodes as u64, "node", "nodes")));
     }
     lines
+}
+
+/// `76 messages, 4104 bytes; coverage 100.0%, 52 duplicates`
+fn format_protocol(figures: &ProtocolFigures) -> String {
+    let spread = match figures.coverage.zip(figures.duplicates) {
+        Some((coverage, duplicates)) => format!("coverage {:.1}%, {duplicates} duplicates", coverage * 100.0),
+        None => "coverage and duplicates unknown".to_owned(),
+    };
+    format!("{} messages, {} bytes; {spread}", figures.messages, figures.bytes)
 }
 
 fn format_propagation(items: &Propagation) -> String {

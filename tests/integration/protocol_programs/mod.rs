@@ -7,6 +7,7 @@ mod examples;
 mod failures;
 mod interruptions;
 mod python;
+mod rumors;
 mod verdicts;
 
 use crate::common::{TestNodes, rumormill, run};
