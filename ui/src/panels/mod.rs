@@ -8,7 +8,6 @@ pub(crate) mod block_details;
 pub(crate) mod blocks;
 pub(crate) mod cards;
 pub(crate) mod catch_up;
-pub(crate) mod cells;
 pub(crate) mod chain;
 pub(crate) mod downloads;
 pub(crate) mod events;

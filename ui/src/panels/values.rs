@@ -2,17 +2,17 @@
 
 use crate::canvas::line_writer::{LineWriter, width};
 use crate::state::RenderContext;
+use crate::style::palette::STEPS;
 use crate::style::theme::Theme;
 use ratatui::layout::Rect;
 use ratatui::style::Style;
+use rumormill_node::shared_sort::SharedSort;
 use rumormill_node::small_map::SmallMap;
 use rumormill_node::small_set::SmallSet;
 use rumormill_scenario::state::model::{Node, ProtocolValue, Snapshot};
 
 /// Most columns of a value in a table.
 const MAX_WIDTH: usize = 14;
-/// The theme has this many colors that are easy to tell apart.
-const COLORS: usize = 5;
 
 /// The names of all values, in the order in which they were first set. Those that a watched node had before come last.
 pub(crate) fn names(snapshot: &Snapshot) -> Vec<&str> {
@@ -67,16 +67,24 @@ impl<'a> Colors<'a> {
     pub(crate) fn new(nodes: &'a [Node], name: &'a str) -> Self {
         let mut counts: SmallMap<&ProtocolValue, usize> = SmallMap::new();
         nodes.iter().filter_map(|node| node.values.get(name)).for_each(|value| *counts.get_or_default(value) += 1);
-        let counts: Vec<_> = counts.into_iter().collect();
+        let mut counts: Vec<_> = counts.into_iter().collect();
+        counts.shared_sort_by_key(|(value, _)| order(value));
         let class =
             |some: &[(&'a ProtocolValue, usize)]| (some[0].0, some[some.len() - 1].0, some.iter().map(|(_, nodes)| nodes).sum());
-        Self { name, classes: counts.chunks(counts.len().div_ceil(COLORS).max(1)).map(class).collect() }
+        Self { name, classes: counts.chunks(counts.len().div_ceil(STEPS).max(1)).map(class).collect() }
     }
 
     /// The style of a node that runs.
     pub(crate) fn style(&self, theme: &Theme, node: &Node) -> Style {
-        let class = node.values.get(self.name).map(|value| self.classes.partition_point(|(_, highest, _)| *highest < value));
-        class.map_or(theme.label, |class| theme.branch(class as u8).1)
+        let class =
+            node.values.get(self.name).map(|value| self.classes.partition_point(|(_, highest, _)| order(highest) < order(value)));
+        class.map_or(theme.label, |class| self.class_style(theme, class))
+    }
+
+    /// Numbers get colors that follow their order. Texts only need to be told apart.
+    fn class_style(&self, theme: &Theme, class: usize) -> Style {
+        let has_numbers = self.classes.iter().all(|(_, highest, _)| highest.number().is_some());
+        if has_numbers { theme.step(class, self.classes.len()) } else { theme.branch(class as u8).1 }
     }
 
     /// `leader  ● n3 (5)  ● n7 (3)`
@@ -92,11 +100,20 @@ impl<'a> Colors<'a> {
         if has_room {
             writer.skip(1).put(self.name, theme.label).skip(1);
         }
-        for (number, class) in (0..).zip(&self.classes) {
+        for (number, class) in self.classes.iter().enumerate() {
             let nodes = if has_room { format!(" ({}) ", class.2) } else { String::new() };
-            writer.skip(1).put(symbol, theme.branch(number).1).put(&text(class), theme.text).put(&nodes, theme.label);
+            writer.skip(1).put(symbol, self.class_style(theme, number)).put(&text(class), theme.text).put(&nodes, theme.label);
         }
     }
+}
+
+/// Sorts numbers before texts, and `n2` before `n10`.
+fn order(value: &ProtocolValue) -> (Option<(&str, usize)>, &ProtocolValue) {
+    let text = match value {
+        ProtocolValue::Text(text) => Some((text.trim_end_matches(|letter: char| letter.is_ascii_digit()), text.len())),
+        ProtocolValue::Number(_) => None,
+    };
+    (text, value)
 }
 
 #[cfg(test)]
@@ -116,6 +133,22 @@ mod tests {
         assert_eq!(classes(&nodes([7, 6, 7])), ["6-6:1", "7-7:2"]);
         assert_eq!(classes(&nodes(1..=9)), ["1-2:2", "3-4:2", "5-6:2", "7-8:2", "9-9:1"]);
         assert_eq!(classes(&[]), [""; 0]);
+    }
+
+    #[test]
+    fn colors_and_their_legend_follow_the_order_of_the_values() {
+        let theme = Theme::new(crate::ThemeName::Dark, crate::ColorDepth::Rgb);
+        let rounds = nodes([30, 4, 100]);
+        let colors = Colors::new(&rounds, "round");
+        let styles: Vec<_> = rounds.iter().map(|node| colors.style(&theme, node)).collect();
+        assert_eq!(styles, [2, 0, 4].map(|step| theme.step(step, STEPS)));
+
+        let leaders =
+            ["n10", "n2", "nobody"].map(|name| Node { values: [("leader".to_owned(), name.into())].into(), ..Node::default() });
+        let colors = Colors::new(&leaders, "leader");
+        let legend: Vec<_> = colors.classes.iter().map(|(lowest, ..)| lowest.to_string()).collect();
+        assert_eq!(legend, ["n2", "n10", "nobody"]);
+        assert_eq!(colors.style(&theme, &leaders[0]), colors.class_style(&theme, 1));
     }
 
     #[test]

@@ -1,4 +1,5 @@
-//! The spread of a block over the network, in slow motion, or of what the user has sent. Everything in it follows from the arrivals that the nodes reported.
+//! The spread of a block over the network, in slow motion. A published message, a rumor or what the user has sent can take the
+//! block's place. Everything in it follows from the arrivals that the nodes reported.
 
 use super::deeds::is_same;
 use rumormill_scenario::state::model::{Clock, Hop, Node, Relay, RelayKind, Snapshot};
@@ -58,22 +59,33 @@ impl Spread {
             }
             return true;
         }
-        self.shown = Duration::ZERO;
-        self.block = snapshot
-            .relays
-            .iter()
-            .find(has_spread)
-            .filter(|block| self.last.as_ref().is_none_or(|last| last.key != block.key))
-            .cloned();
-        if let Some(block) = &self.block {
-            self.arrivals = arrivals(block);
+        let Some(newest) = snapshot.relays.iter().find(has_spread) else { return false };
+        let is_new = self.last.as_ref().is_none_or(|last| last.key != newest.key);
+        if is_new && newest.is_timed() {
+            self.shown = Duration::ZERO;
+            self.block = Some(Arc::clone(newest));
+            self.arrivals = arrivals(newest);
+            return true;
         }
-        self.block.is_some()
+
+        // A rumor can take longer to spread than to show, and over links without latency there is nothing to animate.
+        let has_changed = is_new || self.arrivals.len() != newest.hops.len();
+        if has_changed {
+            self.rest_on(newest);
+        }
+        has_changed
+    }
+
+    /// Shows the last picture of a block.
+    fn rest_on(&mut self, block: &Arc<Relay>) {
+        self.block = None;
+        self.last = Some(Arc::clone(block));
+        self.arrivals = arrivals(block);
     }
 
     /// Interrupts any block for the latest thing that the user has sent, once that has left its node.
     pub(super) fn prefer(&mut self, yours: Option<&Arc<Relay>>) {
-        let Some(relay) = yours.filter(|relay| has_paths(relay)) else { return };
+        let Some(relay) = yours.filter(|relay| has_paths(relay) && relay.is_timed()) else { return };
         if self.yours.as_ref().is_some_and(|known| is_same(known, relay) || known.at > relay.at) {
             return;
         }
@@ -96,6 +108,7 @@ impl Spread {
     /// `block`, `your message`
     pub(crate) fn subject(&self) -> &'static str {
         match self.block.as_ref().map(|shown| shown.kind) {
+            Some(RelayKind::Message) if !self.is_yours() => "message",
             _ if !self.is_yours() => "block",
             Some(RelayKind::Block) => "your block",
             Some(RelayKind::Transaction) => "your payment",
@@ -113,19 +126,20 @@ impl Spread {
         let Some(newest) = snapshot.relays.iter().find(has_spread) else { return };
         let is_known = self.last.as_ref().is_some_and(|last| Arc::ptr_eq(last, newest)) && !self.arrivals.is_empty();
         if newest.at <= told && !is_known {
-            self.block = None;
-            self.last = Some(Arc::clone(newest));
-            self.arrivals = arrivals(newest);
+            self.rest_on(newest);
         }
     }
 
     /// Ends the spread, and skips all blocks so far, because they are no longer the present.
     pub(crate) fn skip(&mut self, snapshot: &Snapshot) {
-        *self = Self { last: snapshot.relays.iter().find(has_spread).cloned(), yours: self.yours.take(), ..Self::default() };
+        *self = Self { yours: self.yours.take(), ..Self::default() };
+        if let Some(newest) = snapshot.relays.iter().find(has_spread) {
+            self.rest_on(newest);
+        }
     }
 
-    /// The block that [`Self::hops`] is about.
-    pub(crate) fn last_block(&self) -> Option<&Relay> {
+    /// The block or message that [`Self::hops`] is about.
+    pub(crate) fn latest(&self) -> Option<&Relay> {
         self.block.as_deref().or(self.last.as_deref()).filter(|_| !self.arrivals.is_empty())
     }
 
@@ -146,18 +160,13 @@ impl Spread {
 
     /// Whether a node is below the block and has not got it: the run is paused before that, or the node is cut off.
     pub(crate) fn is_unreached(&self, node: &Node) -> bool {
-        let is_below = self.block.as_ref().is_some_and(|block| Some(node.height) < block.height);
-        (is_below || self.is_yours()) && !self.arrivals.contains_key(&node.index)
+        let may_lack = self.block.as_ref().is_some_and(|block| block.height.is_none_or(|height| node.height < height));
+        (may_lack || self.is_yours()) && !self.arrivals.contains_key(&node.index)
     }
 
     /// The hops from the miner to a node that has the block already. They stay until the next block spreads.
     pub(crate) fn hops(&self, node: u32) -> Option<u8> {
         self.arrivals.get(&node).filter(|_| self.has_arrived(node) != Some(false)).map(|(_, hops)| *hops)
-    }
-
-    /// Sorts nodes by their hops from the miner, and then by when they get the block.
-    pub(crate) fn order(&self, node: u32) -> (u8, Duration) {
-        self.arrivals.get(&node).map_or((u8::MAX, Duration::MAX), |(after, hops)| (*hops, *after))
     }
 
     /// The copies on their way: sender, receiver, and the share of the way.
@@ -174,24 +183,33 @@ impl Spread {
         block.hops.iter().filter_map(copy).collect()
     }
 
+    /// What [`Self::latest`] is called: `block 41`
+    pub(crate) fn name(&self) -> Option<String> {
+        let block = self.latest()?;
+        let height = block.height.map(|height| format!(" {height}")).unwrap_or_default();
+        Some(match block.kind {
+            RelayKind::Message if !self.is_yours() => block.note.clone(),
+            _ => format!("{}{height}", self.subject()),
+        })
+    }
+
     /// `block 41 in slow motion`
     pub(crate) fn title(&self, clock: &Clock) -> Option<String> {
         let block = self.block.as_ref()?;
-        let height = block.height.map(|height| format!(" {height}")).unwrap_or_default();
         let speed = f64::from(clock.measured_percent.unwrap_or(clock.speed_percent)) / 100.0;
         let slower = self.length().as_secs_f64() / block.took.as_secs_f64() * speed;
-        let subject = format!("{}{height}", self.subject());
+        let subject = self.name()?;
         Some(if slower >= 2.0 { format!("{subject} {SLOW_MOTION}") } else { subject })
     }
 }
 
 fn has_spread(relay: &&Arc<Relay>) -> bool {
-    relay.kind == RelayKind::Block && has_paths(relay)
+    matches!(relay.kind, RelayKind::Block | RelayKind::Message) && has_paths(relay)
 }
 
 fn has_paths(relay: &Relay) -> bool {
     // In very large networks, not all arrivals are known.
-    relay.hops.len() > 1 && relay.is_timed() && relay.hops.len() == relay.seen.0 as usize
+    relay.hops.len() > 1 && !relay.has_unknown_start && relay.hops.len() == relay.seen.0 as usize
 }
 
 fn arrivals(block: &Relay) -> BTreeMap<u32, (Duration, u8)> {
@@ -303,6 +321,39 @@ mod tests {
         let clock = Clock { speed_percent: 100, ..Clock::default() };
         assert_eq!(spread.title(&clock).unwrap(), "block 7 in slow motion");
         assert_eq!(spread.title(&Clock { speed_percent: 2, ..clock }).unwrap(), "block 7");
+    }
+
+    /// The same paths, but of a rumor.
+    fn rumor() -> Snapshot {
+        let mut snapshot = snapshot("a");
+        let relay = Arc::make_mut(&mut snapshot.relays[1]);
+        *relay = Relay { kind: RelayKind::Message, height: None, note: "push 7".to_owned(), ..relay.clone() };
+        snapshot
+    }
+
+    #[test]
+    fn rumor_spreads_like_a_block_and_its_last_picture_follows_late_arrivals() {
+        let mut snapshot = rumor();
+        let mut spread = Spread::default();
+        spread.advance(&snapshot, Duration::ZERO);
+        assert_eq!(spread.title(&Clock { speed_percent: 100, ..Clock::default() }).unwrap(), "push 7 in slow motion");
+        assert!(spread.is_unreached(&Node { index: 4, ..Node::default() }));
+        spread.advance(&snapshot, LENGTH + PAUSE);
+
+        let relay = Arc::make_mut(&mut snapshot.relays[1]);
+        relay.hops.push(hop(4, Some(2), 9_000));
+        relay.seen = (5, 5);
+        assert!(spread.advance(&snapshot, LENGTH) && !spread.is_running());
+        assert_eq!(spread.hops(4), Some(3));
+    }
+
+    #[test]
+    fn paths_over_links_without_latency_are_shown_at_once() {
+        let mut snapshot = rumor();
+        Arc::make_mut(&mut snapshot.relays[1]).took = Duration::ZERO;
+        let mut spread = Spread::default();
+        assert!(spread.advance(&snapshot, Duration::ZERO) && !spread.is_running());
+        assert_eq!(spread.hops(2), Some(2));
     }
 
     #[test]

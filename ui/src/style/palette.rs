@@ -55,6 +55,9 @@ impl Shade {
 /// The number of nodes that have colors of their own.
 pub(crate) const NODE_COLORS: usize = 8;
 
+/// The number of colors for values that have an order.
+pub(crate) const STEPS: usize = 5;
+
 /// No color has two meanings. Ordinary text keeps the color of the terminal, and so does the background.
 pub(super) struct Palette {
     /// What the terminal's background is taken to be if it doesn't tell.
@@ -79,6 +82,8 @@ pub(super) struct Palette {
     pub nodes: [Shade; NODE_COLORS],
     /// Branches A and B. Further ones are rare, and have only their letters.
     pub branches: [Shade; 2],
+    /// For values that have an order, from cold to warm.
+    pub steps: [Shade; STEPS],
 }
 
 pub(super) const DARK: Palette = Palette {
@@ -104,6 +109,7 @@ pub(super) const DARK: Palette = Palette {
         Shade(0xc4947a, 137),
     ],
     branches: [Shade(0x22c7ee, 45), Shade(0xe068f0, 171)],
+    steps: [Shade(0x7b8cff, 105), Shade(0xb57bff, 135), Shade(0xf078d2, 212), Shade(0xffa58f, 210), Shade(0xffeccc, 230)],
 };
 
 pub(super) const LIGHT: Palette = Palette {
@@ -129,6 +135,7 @@ pub(super) const LIGHT: Palette = Palette {
         Shade(0x8a4b3a, 95),
     ],
     branches: [Shade(0x007f9e, 25), Shade(0xa21caf, 127)],
+    steps: [Shade(0x101c7a, 18), Shade(0x5a1fb0, 56), Shade(0x9c1f9c, 90), Shade(0xc22a62, 125), Shade(0xc24a00, 124)],
 };
 
 #[cfg(test)]
@@ -146,6 +153,7 @@ mod tests {
         for palette in [DARK, LIGHT] {
             let mut shades = texts(&palette);
             shades.extend([palette.border, palette.line, palette.selection, palette.inbound, palette.outbound]);
+            shades.extend(palette.steps);
             for depth in [ColorDepth::Indexed, ColorDepth::Rgb] {
                 assert_eq!(shades.iter().map(|shade| shade.color(depth)).collect::<HashSet<_>>().len(), shades.len());
             }

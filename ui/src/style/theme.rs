@@ -5,7 +5,7 @@
 //! backgrounds.
 
 use super::contrast::Rgb;
-use super::palette::{self, BORDER_CONTRAST, ColorDepth, LINE_CONTRAST, NODE_COLORS, Palette, TEXT_CONTRAST};
+use super::palette::{self, BORDER_CONTRAST, ColorDepth, LINE_CONTRAST, NODE_COLORS, Palette, STEPS, TEXT_CONTRAST};
 use ratatui::style::{Color, Modifier, Style};
 use rumormill_scenario::state::model::branch_letter;
 use std::str::FromStr;
@@ -80,6 +80,7 @@ pub(crate) struct Theme {
     pub hot: Style,
     /// The styles of branches of the chain.
     branches: [Style; 5],
+    steps: [Style; STEPS],
     nodes: [Style; NODE_COLORS],
     /// Applied over a selected row. With sixteen colors it removes them, so that the row looks the same in every terminal.
     pub selection: Style,
@@ -126,6 +127,7 @@ impl Theme {
             link: style(palette.line),
             hot: style(palette.inbound),
             branches: [first, second, bold, first.underlined(), second.underlined()],
+            steps: palette.steps.map(style),
             nodes: palette.nodes.map(style),
             selection: Style::new().bg(palette.selection.as_selection(background, depth)),
             cursor: Style::new().reversed(),
@@ -167,6 +169,7 @@ impl Theme {
                 bold.fg(Color::Blue).add_modifier(Modifier::UNDERLINED),
                 bold.fg(Color::Green).add_modifier(Modifier::UNDERLINED),
             ],
+            steps: [plain.fg(Color::Blue), plain.fg(Color::Cyan), plain.fg(Color::Green), plain, bold],
             // All colors that are legible have a meaning already.
             nodes: [plain; NODE_COLORS],
             selection,
@@ -182,6 +185,7 @@ impl Theme {
                 ok: bold.fg(Color::Green),
                 busy: bold.fg(Color::Blue),
                 hot: bold.fg(Color::Blue),
+                steps: [plain.fg(Color::Blue), bold.fg(Color::Blue), bold.fg(Color::Green), plain, bold],
                 branches: [
                     bold.fg(Color::Blue),
                     bold.fg(Color::Green),
@@ -223,6 +227,7 @@ impl Theme {
                 outbound: bold,
                 link: plain,
                 hot: bold,
+                steps: [dim, dim.underlined(), plain, bold, bold.underlined()],
                 branches: [plain, bold, plain.add_modifier(Modifier::UNDERLINED), dim, bold.add_modifier(Modifier::UNDERLINED)],
                 ..base
             },
@@ -236,6 +241,12 @@ impl Theme {
             Tint::Adversary => self.bad,
             Tint::Numbered(number) => self.nodes[number % NODE_COLORS],
         }
+    }
+
+    /// The style of a rank among `count` values in order. The first and the last are as far apart as the colors allow.
+    pub(crate) fn step(&self, rank: usize, count: usize) -> Style {
+        let step = if count > STEPS { rank * STEPS / count } else { rank * (STEPS - 1) / count.saturating_sub(1).max(1) };
+        self.steps[step.min(STEPS - 1)]
     }
 
     /// The letter and the style of a branch of the chain.

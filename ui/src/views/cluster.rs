@@ -82,8 +82,7 @@ impl Default for Cluster {
 fn full_areas(ctx: &RenderContext<'_>, area: Rect) -> Vec<(Panel, Rect)> {
     let (upper, chain) = layout::bottom(area, cards::height(ctx, area));
     let topology_rows = upper.height - (upper.height * 3 / 10).clamp(5, 12).min(upper.height);
-    let cells = Topology::cells_width(ctx.ui.planned, topology_rows).min(layout::share(area.width, 60));
-    let (left, right) = layout::left(upper, layout::share(area.width, 46).max(cells));
+    let (left, right) = layout::left(upper, layout::share(area.width, 46));
     let (topology, relays) = layout::top(left, topology_rows);
     let most = layout::share(right.height, 60).min(right.height.saturating_sub(9));
     let (nodes, rest) = layout::top(right, Nodes::height(ctx.expected_nodes(), Size::Full).min(most));

@@ -100,6 +100,7 @@ mod layout;
 mod location;
 mod menu;
 mod network;
+mod paths;
 mod payments;
 mod peers;
 mod pointer;
@@ -284,17 +285,6 @@ fn kinds_of_runs_match_snapshots() {
     // External peers have no names.
     assert_pages("single_node_peers", &snapshots::single_node(snapshots::TICK), "3");
     assert_pages("thousand", &snapshots::cluster(1000, snapshots::TICK), "G");
-}
-
-#[test]
-fn many_nodes_are_cells() {
-    for (name, keys) in [("state", ""), ("lag", "m"), ("branch", "mm")] {
-        assert_pages(&format!("cells_{name}"), &snapshots::regions(snapshots::TICK), keys);
-    }
-    let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, snapshots::cluster(50, snapshots::TICK));
-    let shown = text(&drawn(&mut app, 100, 30));
-    let topology: Vec<_> = shown.lines().map(|line| line.chars().take(44).collect::<String>()).collect();
-    assert!((0..50).all(|node| topology.iter().any(|line| line.contains(&format!(" n{node} ")))), "{shown}");
 }
 
 #[test]

@@ -21,10 +21,10 @@ const UNUSUAL_LINES: [(Kind, &str); 8] = [
 ];
 
 /// A symbol, its style, and what it means.
-type Entry = (&'static str, Style, String);
+pub(super) type Entry = (&'static str, Style, String);
 
 /// Explains the symbols of nodes that are not in sync, with the number of nodes for each.
-fn states(ctx: &RenderContext<'_>) -> Vec<Entry> {
+pub(super) fn states(ctx: &RenderContext<'_>) -> Vec<Entry> {
     let (theme, snapshot) = (ctx.theme, ctx.snapshot);
     let mut states = ctx.ui.summary.assessment.counts();
     states.retain(|(condition, _)| *condition != Condition::InSync);
@@ -65,15 +65,7 @@ pub(super) fn draw_entries(ctx: &mut RenderContext<'_>, area: Rect, entries: &[(
     }
 }
 
-/// Explains the symbols of nodes. Returns whether there is any that needs it.
-pub(crate) fn draw_states(ctx: &mut RenderContext<'_>, area: Rect) -> bool {
-    let states = states(ctx);
-    let has_any = !states.is_empty();
-    draw_entries(ctx, area, &states);
-    has_any
-}
-
-/// Also explains the unusual lines that are drawn, and what moves along them.
+/// Explains the symbols of nodes, the unusual lines that are drawn, and what moves along them.
 pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, lines: Lines, drawn: &[Kind]) {
     // It comes first, because it says what the lines are.
     let mut entries = Vec::new();

@@ -9,15 +9,13 @@ mod labels;
 mod legend;
 mod links;
 pub(crate) mod matrix;
+mod paths;
 mod picture;
 mod places;
 mod points;
 mod routes;
 mod siege;
 
-pub(super) use legend::draw_states;
-
-use super::cells::{self, CellContent};
 use super::values::{self, Colors};
 use crate::canvas::layout::Size;
 use crate::canvas::line_writer::width;
@@ -38,16 +36,10 @@ enum Metric {
     Rtt,
 }
 
-/// Rows of the frame and the legend.
-const OTHER_ROWS: u16 = 4;
-/// Columns of the frame and a gap.
-const OTHER_COLUMNS: u16 = 3;
-
 /// The network, and what is shown about its links or nodes.
 #[derive(Clone, Default)]
 pub(crate) struct Topology {
-    /// How often the user has asked for the next one. The values of protocols come first, then [`Metric::VARIANTS`] or
-    /// [`CellContent::VARIANTS`].
+    /// How often the user has asked for the next one. The values of protocols come first, then [`Metric::VARIANTS`].
     metric: usize,
 }
 
@@ -56,21 +48,10 @@ impl Topology {
         self.metric += 1;
     }
 
-    /// The width from which each node of a large network has a cell of its own.
-    pub(crate) fn cells_width(nodes: usize, height: u16) -> u16 {
-        let rows = usize::from(height.saturating_sub(OTHER_ROWS)).max(1);
-        u16::try_from(nodes.div_ceil(rows)).unwrap_or(u16::MAX).saturating_add(OTHER_COLUMNS)
-    }
-
     /// Whether the network is drawn as a [`matrix`] if it gets this many columns beside the table of nodes.
     pub(crate) fn is_matrix(ctx: &RenderContext<'_>, columns: u16) -> bool {
         let area = Rect { width: columns, ..ctx.buf.area };
         matches!(Picture::choose(ctx, inside(ctx, area), Setting::BesideTable), Picture::Matrix)
-    }
-
-    /// Whether the paths of a block would show the network better than any picture that [`draw`](Self::draw) has.
-    pub(crate) fn needs_paths(ctx: &RenderContext<'_>, area: Rect) -> bool {
-        matches!(Picture::choose(ctx, inside(ctx, area), Setting::Alone), Picture::Paths)
     }
 
     /// Draws it without the table of nodes.
@@ -86,8 +67,10 @@ impl Topology {
             Picture::Siege(victim) => siege::draw(ctx, area, victim),
             Picture::Groups(boxes) => groups::draw(ctx, area, &boxes, colors.as_ref()),
             Picture::Graph(lines) => graph::draw(ctx, area, lines, metric, colors.as_ref()),
-            Picture::Cells | Picture::Matrix | Picture::Paths => {
-                cells::draw(ctx, area, CellContent::VARIANTS[choice], colors.as_ref())
+            Picture::Matrix | Picture::Paths => {
+                let note =
+                    if metric == Metric::Off { note(ctx, area, colors.as_ref()) } else { "too many links to label".to_owned() };
+                paths::draw(ctx, area, &note, colors.as_ref());
             }
         }
     }

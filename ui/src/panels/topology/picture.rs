@@ -5,7 +5,7 @@
 //! | is on a poster about an eclipsed node | That node, surrounded |
 //! | has groups, and no split runs through one of them | Boxes, with one line for all links between two of them |
 //! | is dense, and its table of nodes is beside it | A matrix |
-//! | has too many nodes for lines | On a poster the paths of a block, and otherwise a cell for each node |
+//! | has too many nodes for lines | The paths of the latest block or message |
 //! | any other | A graph, with all links if it is sparse |
 //!
 //! Each picture says how many links it leaves out.
@@ -36,7 +36,6 @@ pub(super) enum Picture {
     Groups(Boxes),
     Matrix,
     Paths,
-    Cells,
     Graph(Lines),
 }
 
@@ -69,8 +68,7 @@ impl Picture {
         }
 
         match (has_room_for_lines(ctx, inside), is_poster) {
-            (false, true) if ctx.snapshot.nodes.len() > Layout::MAX_NODES => Self::Paths,
-            (false, _) => Self::Cells,
+            (false, _) => Self::Paths,
             (true, _) if !is_dense => Self::Graph(Lines::All),
             (true, true) if ctx.snapshot.links.len() <= BRIGHT_LINKS => Self::Graph(Lines::All),
             (true, true) => Self::Graph(Lines::Faint),

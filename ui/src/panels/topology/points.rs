@@ -58,7 +58,7 @@ fn draw_node(ctx: &mut RenderContext<'_>, area: Rect, node: &Node, place: &Place
     ctx.hit(place.label.intersection(area), Hit::Node(node.index));
 }
 
-fn has_cursor(ctx: &RenderContext<'_>, node: &Node) -> bool {
+pub(super) fn has_cursor(ctx: &RenderContext<'_>, node: &Node) -> bool {
     if node.index != ctx.ui.node || ctx.snapshot.nodes.len() < 2 {
         return false;
     }

@@ -23,7 +23,6 @@ mod phrase;
 mod punch;
 mod streams;
 mod tamper;
-mod wave;
 
 use super::StageState;
 use crate::canvas::layout::{self, Size};
@@ -50,7 +49,6 @@ pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, stage: &Stage, state
 
 fn draw_panel(ctx: &mut RenderContext<'_>, area: Rect, stage: &Stage, state: &StageState, panel: &StagePanel) {
     match panel {
-        StagePanel::Network if Topology::needs_paths(ctx, area) => wave::draw(ctx, area),
         StagePanel::Network => Topology::default().draw(ctx, area),
         StagePanel::Chain => chain::draw(ctx, area, stage),
         StagePanel::Figures { title, show } => figures::draw(ctx, area, stage, title.as_deref(), show),

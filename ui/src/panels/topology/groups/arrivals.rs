@@ -16,7 +16,7 @@ pub(super) fn timed_block<'a>(ctx: &RenderContext<'a>) -> Option<&'a Relay> {
     if !ctx.spotlight.names(&Subject::Figure(StageFigure::Propagation)) {
         return None;
     }
-    ctx.ui.spread.last_block()
+    ctx.ui.spread.latest()
 }
 
 /// Draws an arrow for the link over which the block first entered each group. Returns how many there are.

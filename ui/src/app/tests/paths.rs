@@ -1,0 +1,71 @@
+//! Networks that are too large to draw, which show the paths of their latest block or rumor.
+
+use super::*;
+use rumormill_scenario::state::model::{Hop, Relay, RelayKind};
+
+/// The nodes that the rumor doesn't reach, apart from n2, which is down.
+const UNREACHED: u32 = 3;
+
+/// A rumor has spread from n0, and each node has told three others.
+fn app_after_rumor(count: u32) -> App {
+    let reached: Vec<u32> = (0..count - UNREACHED).filter(|node| *node != 2).collect();
+    let mut hops = Vec::new();
+    for (position, node) in reached.iter().enumerate() {
+        let from = position.checked_sub(1).map(|before| reached[before / 3]);
+        hops.push(Hop { node: *node, from, after: Duration::from_millis(position as u64) });
+    }
+    let rumor = Relay {
+        kind: RelayKind::Message,
+        note: "push 7".to_owned(),
+        key: Some(7),
+        seen: (hops.len() as u32, count - 1),
+        took: Duration::from_millis(hops.len() as u64),
+        hops,
+        ..Relay::default()
+    };
+
+    let mut snapshot = snapshots::cluster(count, snapshots::TICK);
+    snapshot.relays = vec![Arc::new(rumor)];
+    let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, snapshot);
+    app.animate(Duration::ZERO);
+    app.animate(Duration::from_secs(5));
+    app
+}
+
+#[test]
+fn large_networks_show_the_tree_of_a_rumor() {
+    let mut pages = String::new();
+    for (count, keys, width, height) in [(100, "", 120, 36), (100, "", 80, 24), (100, "t", 160, 45), (1_000, "Gt", 80, 24)] {
+        let mut app = app_after_rumor(count);
+        press(&mut app, keys);
+        let _ = writeln!(pages, "{count} nodes, {width}x{height}\n{}", text(&drawn(&mut app, width, height)));
+    }
+    insta::assert_snapshot!(pages);
+}
+
+#[test]
+fn selected_node_and_those_in_trouble_can_be_found_among_a_thousand() {
+    let mut app = app_after_rumor(1_000);
+    press(&mut app, "Gt");
+    let buf = drawn(&mut app, 120, 36);
+    let shown = text(&buf);
+    let picture: Vec<_> = shown.lines().skip(3).take(28).collect();
+    assert!(picture.iter().any(|row| row.contains("n999")), "{shown}");
+    assert!(shown.contains("✗ 1 down") && shown.contains("◌ 3 not reached"), "{shown}");
+
+    let (row, line) = picture.iter().enumerate().find(|(_, row)| row.contains('✗')).unwrap();
+    let column = line.chars().position(|symbol| symbol == '✗').unwrap();
+    app.handle(&Input::Click { column: column as u16, row: row as u16 + 3 });
+    assert_eq!(app.ui.node, 2, "{shown}");
+}
+
+#[test]
+fn paths_can_be_drawn_at_every_size() {
+    let mut app = app_after_rumor(100);
+    press(&mut app, "t");
+    for width in (1..60).step_by(3) {
+        for height in 1..16 {
+            assert_eq!(text(&drawn(&mut app, width, height)).lines().count(), usize::from(height));
+        }
+    }
+}

@@ -1,0 +1,119 @@
+//! The rows below the picture of paths: which nodes are in trouble, and what the rings and colors mean.
+
+use super::rings::Rings;
+use crate::canvas::layout;
+use crate::canvas::line_writer::width;
+use crate::panels::topology::{counts, legend};
+use crate::panels::values::Colors;
+use crate::state::RenderContext;
+use crate::style::palette::{NODE_COLORS, STEPS};
+use ratatui::layout::Rect;
+use ratatui::style::Style;
+use rumormill_scenario::state::model::RelayKind;
+use rumormill_scenario::values::format;
+
+/// With fewer rows, the picture can spare only one.
+const ROOM_FOR_TWO: u16 = 8;
+const ROOM_FOR_ONE: u16 = 4;
+
+/// The name of a group, and the style of its nodes.
+type Group<'a> = (&'a str, Style);
+
+/// The groups of the network, if they're few enough to have a color each. A poster has no room to name them.
+pub(super) fn groups<'a>(ctx: &RenderContext<'a>) -> Vec<Group<'a>> {
+    let mut groups: Vec<Group<'a>> = Vec::new();
+    for node in ctx.snapshot.nodes.iter().filter(|node| node.adversary.is_none()) {
+        let Some(name) = node.group.as_deref() else { continue };
+        if groups.iter().all(|(known, _)| *known != name) {
+            groups.push((name, ctx.name_style(&node.name)));
+        }
+        if groups.len() > NODE_COLORS {
+            return Vec::new();
+        }
+    }
+    if groups.len() < 2 || ctx.poster.is_some() { Vec::new() } else { groups }
+}
+
+pub(super) fn rows(ctx: &RenderContext<'_>, inside: Rect, groups: &[Group<'_>]) -> u16 {
+    if inside.height < ROOM_FOR_TWO || ctx.poster.is_some() {
+        return u16::from(inside.height >= ROOM_FOR_ONE);
+    }
+    let names: usize = groups.iter().map(|(name, _)| 1 + width(name)).sum();
+    2 + u16::from(names > inside.width.into())
+}
+
+pub(super) fn draw(
+    ctx: &mut RenderContext<'_>,
+    area: Rect,
+    rings: Option<&Rings>,
+    colors: Option<&Colors<'_>>,
+    groups: &[Group<'_>],
+) {
+    let first = layout::row(area, 0);
+    let rest = if ctx.poster.is_some() {
+        let named = counts::named(ctx);
+        counts::draw(ctx, first, &named)
+    } else {
+        let mut entries = legend::states(ctx);
+        entries.extend(rings.and_then(|rings| unreached(ctx, rings)));
+        legend::draw_entries(ctx, first, &entries);
+        layout::top(area, u16::from(area.height > 1 || !entries.is_empty())).1
+    };
+    let row = layout::row(rest, 0);
+
+    match (colors, rings) {
+        (Some(colors), _) => colors.draw_legend(ctx, row),
+        _ if !groups.is_empty() => draw_groups(ctx, rest, groups),
+        (None, Some(rings)) => draw_hops(ctx, row, rings),
+        (None, None) => legend::draw_entries(ctx, row, &[(ctx.glyphs.ok, ctx.theme.ok, "a node".to_owned())]),
+    }
+}
+
+fn draw_groups(ctx: &mut RenderContext<'_>, area: Rect, groups: &[Group<'_>]) {
+    let mut groups = groups.iter().peekable();
+    for row in area.rows() {
+        let mut writer = ctx.line(row);
+        while let Some((name, style)) = groups.next_if(|(name, _)| width(name) < writer.room()) {
+            writer.skip(1).put(name, *style);
+        }
+    }
+}
+
+fn unreached(ctx: &RenderContext<'_>, rings: &Rings) -> Option<legend::Entry> {
+    let count = ctx.snapshot.nodes.iter().filter(|node| node.is_running() && rings.hops(node.index).is_none()).count();
+    (count > 0).then(|| (ctx.glyphs.starting, ctx.theme.label, format!("{} not reached", format::exact(count as u64))))
+}
+
+/// `◆ miner  a ring is a hop: 1 2 3`, as far as it fits.
+fn draw_hops(ctx: &mut RenderContext<'_>, row: Rect, rings: &Rings) {
+    let (theme, symbol) = (ctx.theme, ctx.glyphs.message);
+    let is_block = ctx.ui.spread.latest().is_some_and(|relay| relay.kind == RelayKind::Block);
+    let origin = if is_block { "miner" } else { "origin" };
+    let steps = steps(ctx, rings.depth);
+    let numbers: usize = steps.iter().map(|(text, _)| 1 + text.len()).sum();
+
+    let mut writer = ctx.line(row);
+    if writer.room() < width(symbol) + origin.len() + 2 {
+        return;
+    }
+    writer.skip(1).put(symbol, theme.title).skip(1).put(origin, theme.label);
+    let labels = ["  a ring is a hop:", "  hops:"];
+    let Some(label) = labels.into_iter().find(|label| label.len() + numbers <= writer.room()) else { return };
+    writer.put(label, theme.label);
+    for (text, style) in &steps {
+        writer.skip(1).put(text, *style);
+    }
+}
+
+/// The hops that each color stands for, the fewest first.
+fn steps(ctx: &RenderContext<'_>, depth: usize) -> Vec<(String, Style)> {
+    let colors = depth.min(STEPS);
+    let mut steps = Vec::new();
+    for color in 0..colors {
+        let first = (color * depth).div_ceil(colors) + 1;
+        let last = ((color + 1) * depth).div_ceil(colors);
+        let text = if first == last { first.to_string() } else { format!("{first}-{last}") };
+        steps.push((text, ctx.theme.step(first - 1, depth)));
+    }
+    steps
+}

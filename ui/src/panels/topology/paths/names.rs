@@ -1,0 +1,96 @@
+//! Names beside the nodes in the picture of paths. The selected node always has one, and the others as far as there is room.
+
+use super::Mark;
+use crate::canvas::line_writer::width;
+use crate::panels::topology::points::has_cursor;
+use crate::state::{Hit, RenderContext};
+use ratatui::layout::Rect;
+use rumormill_scenario::preset::Subject;
+
+/// The cells that each node needs for all to be named.
+const CELLS_FOR_NAME: usize = 24;
+
+/// The order in which nodes get the free places.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Claim {
+    /// The user or a note has picked it, so its name may cover other nodes.
+    Chosen,
+    StandsOut,
+    Ordinary,
+}
+
+pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, marks: &[Mark<'_>]) {
+    let room = area.area() as usize / CELLS_FOR_NAME;
+    let has_room_for_all = marks.len() <= room;
+    // Among dots, a name can't avoid them all.
+    let nodes: Vec<_> = marks.iter().filter(|mark| has_room_for_all || mark.stands_out).map(|mark| mark.cell(area)).collect();
+
+    let mut names: Vec<Rect> = Vec::new();
+    for claim in [Claim::Chosen, Claim::StandsOut, Claim::Ordinary] {
+        for mark in marks {
+            let is_wanted = match claim {
+                Claim::Chosen => true,
+                Claim::StandsOut => has_room_for_all || names.len() < room / 4,
+                Claim::Ordinary => has_room_for_all,
+            };
+            if !is_wanted || claim_of(ctx, mark) != claim {
+                continue;
+            }
+
+            let mut places = places(mark, area).filter(|place| is_free(*place, &names));
+            let first = places.clone().next();
+            let place = places.find(|place| is_free(*place, &nodes));
+            let Some(place) = (if claim == Claim::Chosen { place.or(first) } else { place }) else { continue };
+            draw_name(ctx, area, place, mark);
+            names.push(place);
+        }
+    }
+}
+
+fn claim_of(ctx: &RenderContext<'_>, mark: &Mark<'_>) -> Claim {
+    let index = mark.node.index;
+    let here = ctx.ui.here();
+    let is_picked = has_cursor(ctx, mark.node) || here.link_to == Some(index) || here.marked.contains(&index);
+    if is_picked || ctx.spotlight.names(&Subject::Node(index)) {
+        Claim::Chosen
+    } else if mark.stands_out && ctx.poster.is_none() {
+        Claim::StandsOut
+    } else {
+        Claim::Ordinary
+    }
+}
+
+/// The places that touch a node, the best first.
+fn places(mark: &Mark<'_>, area: Rect) -> impl Iterator<Item = Rect> + Clone + use<> {
+    let cell = mark.cell(area);
+    let columns = u16::try_from(width(&mark.node.name)).unwrap_or(u16::MAX);
+    let right = Rect::new(cell.right(), cell.y, columns, 1);
+    let left = Rect { x: cell.x.saturating_sub(columns), ..right };
+    let above = Rect { x: cell.x.saturating_sub(columns / 2), y: cell.y.saturating_sub(1), ..right };
+    let below = Rect { y: cell.bottom(), ..above };
+
+    // Paths come from the middle, so the outer side is the emptier one.
+    let sides = if cell.x < area.x + area.width / 2 { [left, right, above, below] } else { [right, left, above, below] };
+    sides.into_iter().filter(move |place| place.intersection(area) == *place && !place.intersects(cell))
+}
+
+/// Whether a name would leave a gap to all these areas in its row. It may touch its own node.
+fn is_free(place: Rect, taken: &[Rect]) -> bool {
+    let padded = Rect { x: place.x.saturating_sub(1), width: place.width.saturating_add(2), ..place };
+    taken.iter().all(|other| !other.intersects(if other.width > 1 { padded } else { place }))
+}
+
+fn draw_name(ctx: &mut RenderContext<'_>, area: Rect, place: Rect, mark: &Mark<'_>) {
+    let node = mark.node;
+    let is_marked = ctx.ui.here().marked.contains(&node.index);
+    let style = if is_marked { ctx.theme.accent.underlined() } else { ctx.name_style(&node.name) };
+    let style = ctx.spot(&Subject::Node(node.index), style);
+
+    ctx.clear(place);
+    ctx.line(place).put(&node.name, style);
+    ctx.line(mark.cell(area)).put(mark.symbol, mark.style);
+    if has_cursor(ctx, node) {
+        ctx.highlight(place);
+    }
+    ctx.hit(place, Hit::Node(node.index));
+}

@@ -1,0 +1,183 @@
+//! Where each node stands in the picture of a block's paths: on a ring for its hops, within the sector of its sender.
+
+use crate::widgets::dots::Dots;
+use rumormill_node::small_map::SmallMap;
+use rumormill_scenario::state::model::{Hop, Node};
+use std::f64::consts::TAU;
+
+/// A ring with this many nodes is drawn as a band, so that they stay apart.
+const CROWDED: usize = 60;
+/// The width of such a band, as a share of the mean distance between two rings.
+const BAND: f64 = 0.5;
+/// The fractional parts of its multiples are spread evenly, however many there are.
+const GOLDEN_RATIO: f64 = 1.618_033_988_749_895;
+
+pub(super) type Dot = (i32, i32);
+
+/// The ellipse that holds the nodes, in dots. It is at most twice as wide as high.
+#[derive(Clone, Copy)]
+pub(super) struct Disk {
+    center: Dot,
+}
+
+impl Disk {
+    pub(super) fn of(dots: &Dots) -> Self {
+        let (width, height) = dots.size();
+        Self { center: ((width - 1) / 2, (height - 1) / 2) }
+    }
+
+    /// The dot at a share of the radius and a share of a turn, clockwise from the top.
+    fn dot(self, radius: f64, turn: f64) -> Dot {
+        let (x, y) = self.center;
+        let (sine, cosine) = (turn * TAU).sin_cos();
+        (x + (radius * sine * f64::from(x.min(2 * y))) as i32, y - (radius * cosine * f64::from(y)) as i32)
+    }
+
+    /// Dots that cover the disk evenly, like the seeds of a sunflower.
+    pub(super) fn scatter(self, count: usize) -> impl Iterator<Item = Dot> {
+        (0..count).map(move |index| self.dot((index as f64 / count as f64).sqrt(), index as f64 * GOLDEN_RATIO))
+    }
+}
+
+#[derive(Clone, Copy, Default)]
+struct Place {
+    ring: usize,
+    /// A share of a turn.
+    turn: f64,
+}
+
+/// The places of all nodes. Those that the block hasn't reached stand on a ring of their own, outside the others.
+pub(super) struct Rings {
+    places: SmallMap<u32, Place>,
+    /// The number of nodes on each ring.
+    sizes: Vec<usize>,
+    /// The most hops to any node.
+    pub depth: usize,
+}
+
+impl Rings {
+    /// `hops` has each sender before its receivers.
+    pub(super) fn new(hops: &[Hop], nodes: &[Node]) -> Self {
+        let mut places = tree(hops);
+        let depth = places.values().map(|place| place.ring).max().unwrap_or(0);
+
+        let unreached: Vec<_> = nodes.iter().filter(|node| !places.contains_key(&node.index)).collect();
+        for (rank, node) in unreached.iter().enumerate() {
+            places.insert(node.index, Place { ring: depth + 1, turn: (rank as f64 + 0.25) / unreached.len() as f64 });
+        }
+
+        let mut sizes = vec![0; depth + 1 + usize::from(!unreached.is_empty())];
+        for place in places.values() {
+            sizes[place.ring] += 1;
+        }
+        Self { places, sizes, depth }
+    }
+
+    /// The hops to a node, if the block has reached it.
+    pub(super) fn hops(&self, node: u32) -> Option<usize> {
+        self.places.get(&node).map(|place| place.ring).filter(|ring| *ring <= self.depth)
+    }
+
+    pub(super) fn dots(&self, disk: Disk) -> SmallMap<u32, Dot> {
+        let radii = self.radii();
+        let band = BAND / self.sizes.len() as f64;
+        let mut dots = SmallMap::new();
+        for (node, Place { ring, turn }) in self.places.iter() {
+            let is_band = self.sizes[*ring] >= CROWDED;
+            let inset = if is_band { (f64::from(*node) * GOLDEN_RATIO).fract() * band } else { 0.0 };
+            dots.insert(*node, disk.dot(radii[*ring] - inset, *turn));
+        }
+        dots
+    }
+
+    /// Halfway between equal distances and equal room for each node, so that a few late nodes don't squeeze all the others.
+    fn radii(&self) -> Vec<f64> {
+        let last = (self.sizes.len() - 1).max(1) as f64;
+        let others = self.places.len().saturating_sub(1).max(1) as f64;
+        let mut radii = vec![0.0];
+        let mut within = 0;
+        for (ring, size) in self.sizes.iter().enumerate().skip(1) {
+            within += size;
+            radii.push(f64::midpoint(ring as f64 / last, (within as f64 / others).sqrt()));
+        }
+        radii
+    }
+
+    /// The number of inner rings that together have no more than this many nodes.
+    pub(super) fn holding(&self, most: usize) -> usize {
+        let mut nodes = 0;
+        for (ring, size) in self.sizes.iter().enumerate() {
+            nodes += size;
+            if nodes > most {
+                return ring;
+            }
+        }
+        self.sizes.len()
+    }
+}
+
+/// Gives each node a sector as wide as the number of paths that end below it, so that no two paths cross. A node whose sender
+/// isn't known hangs from the origin.
+fn tree(hops: &[Hop]) -> SmallMap<u32, Place> {
+    let mut positions = SmallMap::new();
+    let mut senders = Vec::new();
+    for (position, hop) in hops.iter().enumerate() {
+        senders.push(hop.from.and_then(|from| positions.get(&from).copied()).unwrap_or(0));
+        positions.insert(hop.node, position);
+    }
+
+    let mut ends = vec![0_usize; hops.len()];
+    for position in (1..hops.len()).rev() {
+        ends[position] = ends[position].max(1);
+        ends[senders[position]] += ends[position];
+    }
+
+    let mut places = vec![Place::default(); hops.len()];
+    let mut free = vec![0; hops.len()];
+    for position in 1..hops.len() {
+        let sender = senders[position];
+        let start = free[sender];
+        free[sender] += ends[position];
+        free[position] = start;
+        let turn = (start as f64 + ends[position] as f64 / 2.0) / ends[0] as f64;
+        places[position] = Place { ring: places[sender].ring + 1, turn };
+    }
+    hops.iter().map(|hop| hop.node).zip(places).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use ratatui::layout::Rect;
+    use std::collections::BTreeSet;
+
+    #[test]
+    fn wide_disk_is_twice_as_wide_as_high() {
+        let disk = Disk { center: (100, 20) };
+        assert_eq!([disk.dot(0.0, 0.3), disk.dot(1.0, 0.0), disk.dot(1.0, 0.25)], [(100, 20), (100, 0), (140, 20)]);
+    }
+
+    #[test]
+    fn thousand_waiting_nodes_have_a_dot_each_on_a_projector() {
+        let dots = Dots::new(Rect::new(0, 0, 48, 16));
+        let (width, height) = dots.size();
+        let scattered: BTreeSet<_> = Disk::of(&dots).scatter(1_000).collect();
+
+        assert!(scattered.len() >= 980, "{}", scattered.len());
+        assert!(scattered.iter().all(|(x, y)| (0..width).contains(x) && (0..height).contains(y)));
+    }
+
+    #[test]
+    fn receivers_stand_in_the_sector_of_their_sender_and_the_unreached_outside() {
+        // The sender of n6 isn't observed, and n7 lacks the block.
+        let hops = [(0, None), (1, Some(0)), (2, Some(0)), (3, Some(1)), (4, Some(2)), (5, Some(1)), (6, None)];
+        let hops = hops.map(|(node, from)| Hop { node, from, ..Hop::default() });
+        let nodes: Vec<_> = (0..8).map(|index| Node { index, ..Node::default() }).collect();
+        let rings = Rings::new(&hops, &nodes);
+
+        let eighths: Vec<_> = rings.places.values().map(|place| (place.ring, (place.turn * 8.0) as u8)).collect();
+        assert_eq!(eighths, [(0, 0), (1, 2), (1, 5), (2, 1), (2, 5), (2, 3), (1, 7), (3, 2)]);
+        assert_eq!([rings.hops(5), rings.hops(7)], [Some(2), None]);
+        assert_eq!([3, 4, 8].map(|most| rings.holding(most)), [1, 2, 4]);
+    }
+}
