@@ -42,6 +42,10 @@ pub(super) enum Example {
     Raft,
     /// A chain without miners, where four validators finalize blocks even if one of them lies
     Validators,
+    /// Flooding compared with Plumtree, by their traffic and latency
+    Plumtree,
+    /// A replicated register that checks for linearizability, with a bug that you can switch on
+    Register,
 }
 
 macro_rules! files {
@@ -66,6 +70,8 @@ impl Example {
             Self::Ghostdag => files!("ghostdag": ".py", ".toml"),
             Self::Raft => files!("raft": ".py", ".toml"),
             Self::Validators => files!("validators": ".py", ".toml", "-conflict.toml"),
+            Self::Plumtree => files!("plumtree": ".py", ".toml"),
+            Self::Register => files!("register": ".py", ".toml"),
         }
     }
 }

@@ -15,7 +15,8 @@ fn example(name: &str) -> Folder {
 #[test]
 #[ignore = "needs Python and Node.js"]
 fn examples_meet_their_expectations() {
-    let in_python = ["start", "broadcast", "finality", "ghostdag", "raft", "validators"].map(|name| (name, "python3 mine.py"));
+    let names = ["start", "broadcast", "finality", "ghostdag", "raft", "validators", "plumtree", "register"];
+    let in_python = names.map(|name| (name, "python3 mine.py"));
     for (name, program) in in_python.into_iter().chain([("broadcast", "node mine.js")]) {
         let (code, output, errors) = example(name).run(&format!("cluster mine.toml --protocol '{program}' --headless"));
         assert_eq!(code, Some(0), "{name} with {program}: {output}{errors}");
@@ -89,6 +90,36 @@ fn chaos_fails_raft_only_with_a_bug() {
         let (code, output, errors) = run("mine", 0);
         assert_eq!((code, &*errors), (Some(0), ""), "{output}");
     }
+}
+
+#[test]
+#[ignore = "needs Python"]
+fn plumtree_reaches_everyone_with_a_fraction_of_the_traffic() {
+    let folder = example("plumtree");
+    let [flood, tree] = ["flood", "plumtree"].map(|relay| {
+        let options = format!("--headless --set params.relay={relay} --report report.json --force");
+        let (code, output, errors) = folder.run(&format!("cluster mine.toml --protocol 'python3 mine.py' {options}"));
+        assert_eq!(code, Some(0), "{output}{errors}");
+        folder.report()["protocol"].clone()
+    });
+    assert!(tree["coverage"].as_f64().unwrap() > 0.99, "{tree}");
+    for figure in ["bytes", "duplicates"] {
+        assert!(tree[figure].as_u64().unwrap() * 3 < flood[figure].as_u64().unwrap(), "{tree} {flood}");
+    }
+}
+
+#[test]
+#[ignore = "needs Python"]
+fn chaos_fails_the_register_only_with_its_bug_or_without_progress() {
+    let folder = example("register");
+    let chaos = |options| folder.run(&format!("cluster chaos --protocol 'python3 mine.py' {options}"));
+
+    let (code, output, errors) = chaos("--seeds 1..12");
+    assert_eq!((code, &*errors), (Some(0), ""), "{output}");
+    let (code, output, errors) = chaos("--seeds 1..40 --fail-fast --set params.bug=1");
+    assert!(code == Some(1) && output.contains("not linearizable: clients saw "), "{output}{errors}");
+    let (code, output, errors) = chaos("--seeds 1 --set links.loss=100% --set timeline=[]");
+    assert!(code == Some(1) && output.contains("no operation has completed"), "{output}{errors}");
 }
 
 #[test]
