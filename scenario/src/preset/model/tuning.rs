@@ -43,7 +43,9 @@ pub struct Relay {
     #[schemars(extend("x-default" = "unlimited, or 1 MiB/s for a single node with the public profile"))]
     #[schemars(schema_with = "bandwidth_limit", extend("minimum" = MIN_SEND_BANDWIDTH, "maximum" = MAX_SEND_BANDWIDTH))]
     pub peer_bandwidth: Option<u64>,
-    /// Unrequested messages that a peer may send per second. Any more are ignored, and cost 5 reputation points per second's worth.
+    /// Unrequested messages, such as announcements and pings, that a peer may send per second. Any more are ignored, and cost 5
+    /// reputation points per second's worth. Custom protocols have fixed limits instead: 12,000 messages per second from each peer,
+    /// of which 250 may be newly published ones.
     #[schemars(extend("x-default" = "1000"))]
     #[schemars(range(min = 1, max = MAX_MESSAGE_LIMIT))]
     pub message_rate: Option<u32>,
