@@ -12,18 +12,46 @@ struct Line<'t> {
     attributes: &'t str,
 }
 
-fn lines(text: &str) -> impl Iterator<Item = Line<'_>> {
+/// The lines that aren't comments, with their positions.
+fn raw_lines(text: &str) -> impl Iterator<Item = (usize, &str)> {
     let positions =
         text.split_inclusive('\n').scan(0, |end, line| Some((std::mem::replace(end, *end + line.len()), line.trim())));
-    positions.filter(|(_, line)| !line.is_empty() && !line.starts_with(['#', '%'])).map(|(at, line)| {
+    positions.filter(|(_, line)| !line.is_empty() && !line.starts_with(['#', '%']))
+}
+
+fn lines(text: &str) -> impl Iterator<Item = Line<'_>> {
+    let has_commas_in_names = has_commas_in_names(text);
+    raw_lines(text).map(move |(at, line)| {
         let (cells, attributes) = line.split_once('{').unwrap_or((line, ""));
         let cells = match [';', '\t', ','].into_iter().find(|delimiter| cells.contains(*delimiter)) {
-            Some(',') if has_commas_only_in_numbers(cells) => cells.split_whitespace().map(unquote).collect(),
+            Some(',') if has_commas_in_names || has_commas_only_in_numbers(cells) => {
+                cells.split_whitespace().map(unquote).collect()
+            }
             Some(delimiter) => cells.trim_end().split_terminator(delimiter).map(unquote).collect(),
             None => cells.split_whitespace().map(unquote).collect(),
         };
         Line { at, cells, attributes: attributes.trim_end_matches('}') }
     })
+}
+
+/// Whether all lines are links if spaces separate their cells, but not if commas do, as in `Salem,+OR Dover,+DE 30`.
+fn has_commas_in_names(text: &str) -> bool {
+    let mut fits_commas = true;
+    for (_, line) in raw_lines(text) {
+        let line = line.split('{').next().unwrap_or_default();
+        let words: Vec<_> = line.split_whitespace().collect();
+        if !is_link(&words) || words.iter().any(|word| word.starts_with(',') || word.ends_with(',')) {
+            return false;
+        }
+        fits_commas &= is_link(&line.split(',').map(unquote).collect::<Vec<_>>());
+    }
+    !fits_commas
+}
+
+/// Whether these are two names, followed only by values.
+fn is_link(cells: &[&str]) -> bool {
+    let Some(values) = cells.get(2..) else { return false };
+    values.iter().all(|cell| is_missing(cell) || cell.starts_with(|first: char| first.is_ascii_digit() || first == '.'))
 }
 
 /// The parts of a text between its commas. A comma between two digits belongs to a number.

@@ -245,6 +245,14 @@ fn edge_lists_need_no_header() {
 }
 
 #[test]
+fn commas_belong_to_names_only_if_spaces_separate_the_cells() {
+    for text in ["Salem,+OR7 Dover,+DE3 30\nDover,+DE3 Troy,+NY1 9", "Salem,OR Dover,DE\nDover,DE Troy", "R 1,R 2\nR 2,R 3"] {
+        assert_eq!(parse(text).links.len(), 2, "{text}");
+        assert_eq!(parse(text).links.iter().map(|link| link.ends).collect::<Vec<_>>(), [(0, 1), (1, 2)], "{text}");
+    }
+}
+
+#[test]
 fn header_of_a_joined_table_is_no_link() {
     for text in [
         "source,target,latency\r\na,b,10\r\n\u{feff}name,region\r\na,europe\r\nb,europe\r\n",
