@@ -83,11 +83,14 @@ impl<'d, 'i> Reader<'d, 'i> {
         let timeline = self.read_timeline(nodes.as_ref(), joins.unwrap_or_default(), edges);
         let expectations = self.read_expectations(measure_from, &adversaries);
         let Tuning { relay, sync, reputation, discovery, timing } = self.read_tuning();
-        let title = self.read("title");
-        let about = self.read("about");
+        let stem = std::path::Path::new(file_name).file_stem().unwrap_or_default();
+        let title = self.read("title").unwrap_or_else(|| stem.to_string_lossy().into_owned());
+        let about = self.read("about").unwrap_or_default();
         let (topology, additional_links) = topology.map(|table| (table.topology, table.links)).unzip();
 
         Some(Preset {
+            title,
+            about,
             headline: self.read_headline(),
             speed: self.read("speed"),
             engine: self.engine,
@@ -120,8 +123,6 @@ impl<'d, 'i> Reader<'d, 'i> {
             skipped_expectations: Vec::new(),
             draws: Draws::default(),
             // The required values come last, so that the others are checked even if one of these is missing.
-            title: title?,
-            about: about?,
             seed: seed?,
             nodes: nodes?,
             topology: topology?,

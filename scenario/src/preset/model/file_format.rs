@@ -39,9 +39,11 @@ pub struct Preset {
     /// What is valid but probably a mistake, each with its line and a caret.
     #[serde(skip)]
     pub warnings: Vec<String>,
-    /// A short title for the dashboard.
+    /// A short title for the dashboard. Default: the name of the file.
+    #[schemars(default, skip_serializing_if = "String::is_empty")]
     pub title: String,
     /// A sentence or two to show when the run starts.
+    #[schemars(default, skip_serializing_if = "String::is_empty")]
     pub about: String,
     /// A line that stays on the dashboard. It can include values such as `{stale}`.
     pub headline: Option<String>,

@@ -306,7 +306,11 @@ fn reference(table: &'static Value, described: &mut Vec<String>) -> String {
     let mut lines = Vec::new();
     for KeyRow { key, property, kinds, variant } in &rows {
         let is_ambiguous = rows.iter().filter(|other| other.key == *key).count() > 1;
-        let of = if is_ambiguous && !variant.is_empty() { format!(" (`{variant}`)") } else { String::new() };
+        let of = match (is_ambiguous, variant.is_empty()) {
+            (false, _) => String::new(),
+            (true, false) => format!(" (`{variant}`)"),
+            (true, true) => companions(&variants, key, property),
+        };
         let meaning = format!("{} {}", description(property), default_sentence(&variants, key, property));
         lines.push(format!("| `{key}`{of} | {} | {} |\n", kinds.join(", "), meaning.trim_end()));
     }
@@ -327,6 +331,15 @@ fn reference(table: &'static Value, described: &mut Vec<String>) -> String {
     }
     described.extend(lines);
     text
+}
+
+/// Says which faults a key belongs to, if others have a different key of the same name. Only faults on links have no required key.
+fn companions(variants: &[Variant<'static>], key: &str, property: &Value) -> String {
+    let owners = variants.iter().filter(|variant| variant.property(key) == Some(property));
+    let names: Vec<_> = owners
+        .map(|variant| variant.required().next().map_or("link conditions".to_owned(), |name| format!("`{name}`")))
+        .collect();
+    format!(" (with {})", names.join(" or "))
 }
 
 /// The names of the variants, each with the keys that set it apart from most others. Empty if they have no names.
