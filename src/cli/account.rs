@@ -12,6 +12,7 @@ use rumormill_node::small_set::SmallSet;
 use rumormill_node::util::sanitize;
 use rumormill_scenario::system_time;
 use rumormill_scenario::values::format::{self, id_prefix};
+use rumormill_scenario::values::shell;
 use serde_json::json;
 use std::io::{self, IsTerminal};
 use std::process::ExitCode;
@@ -55,6 +56,14 @@ pub(super) fn balance(arguments: &AccountArguments) -> Result<ExitCode, CliError
             write_stdout(&format!("{:#}\n", json!(account)));
         } else {
             write_stdout(&format!("{}\n", format::coins(account.balance)));
+        }
+        // `--node alice` is easily taken for whose balance it is.
+        if arguments.account.is_none()
+            && let Some(node) = &arguments.remote.node
+            && io::stderr().is_terminal()
+        {
+            let node = shell::quote(node);
+            write_stderr(format_args!("that is your wallet's balance. `rumormill status {node}` shows the node's own"));
         }
         if account.pending_in > 0 || account.pending_out > 0 {
             let [incoming, outgoing] = [account.pending_in, account.pending_out].map(format::coins);

@@ -17,6 +17,7 @@ const GUESSES: &[(&str, &str, &str)] = &[
     ("rumormill", "connect join", "give a node its peers when you start it: `rumormill node 8081 127.0.0.1:8080`"),
     ("rumormill", "send transfer", "send coins with `rumormill pay`"),
     ("rumormill", "mine", "nodes mine by themselves. To get a block now, run `rumormill rpc mining_mine`"),
+    ("rumormill", "ban unban", "press `f` on a peer in the dashboard, or run `rumormill rpc net_ban peer=bob`. `net_unban` takes it back"),
     ("rumormill", "version -v", "use `rumormill --version`"),
     ("rumormill node", "config", "`rumormill node --print-config` prints a node's settings"),
     ("rumormill node cluster", "stop kill down", "stop a node or a cluster with `rumormill stop`"),
@@ -25,6 +26,9 @@ const GUESSES: &[(&str, &str, &str)] = &[
     ("node cluster", "--daemon --detach --background -d", "use `--headless`, and let your shell or a service manager run it in the background"),
     ("node cluster watch replay", "--verbose --debug --quiet -v -q", "use `--log-level debug` for more output, or `--log-level warn` for less"),
     ("node", "--port -p --peer --peers --connect --bootstrap --bootnodes --addnode --dial", "the port and the peers are positional: `rumormill node 8081 127.0.0.1:8080`"),
+    ("node cluster", "--tls --ssl --quic --noise --plain", "choose a transport, as in `--transport tls`"),
+    ("node", "--max-peers --maxpeers --max-connections", "use `--max-inbound` for the peers that dial this node, and `--max-outbound` for those that it dials"),
+    ("node", "--difficulty --block-time", "the difficulty adapts to the miners' `--tries`. For another block time, run `rumormill cluster --set nodes.mining.block_time=1s`"),
     ("node", "--host --bind --address --ip", "use `--listen 0.0.0.0` to accept connections from other machines"),
     ("node", "--mine true false on off", "a switch takes no value, and its opposite starts with `--no-`, as in `--no-mine`"),
     ("node", "--nodes --latency --loss --preset", "for that, run a cluster, as in `rumormill cluster --set nodes.count=5 --set links.latency=100ms`"),
@@ -33,6 +37,7 @@ const GUESSES: &[(&str, &str, &str)] = &[
     ("node", "WORD", "to name this node, use `--name alice`"),
     ("cluster", "--nodes --count --size --peers -n", "use `--set nodes.count=5`"),
     ("cluster", "--latency --delay --loss --jitter --bandwidth", "set link conditions, as in `--set links.latency=100ms --set links.loss=1%`"),
+    ("cluster", "--block-time --difficulty", "use `--set nodes.mining.block_time=1s`, and the difficulty adapts to that"),
     ("cluster", "--topology", "use `--set topology.kind=line`, or pick a preset from `rumormill preset list`"),
     ("cluster", "--preset --config --file --scenario -f", "the preset is positional: `rumormill cluster hello` or `rumormill cluster mine.toml`"),
     ("cluster", "--time --timeout", "use `--duration 30s`"),
@@ -59,7 +64,8 @@ const GUESSES: &[(&str, &str, &str)] = &[
     ("protocol", "WORD", "create a protocol with `rumormill protocol new chat`"),
     ("rpc", "OPTION", "write a method's parameters as NAME=VALUE, as in `rumormill rpc mining_mine blocks=3`"),
     ("wallet", "WORD", "`rumormill wallet` creates a wallet by itself, or prints its account. To use it, see `faucet`, `pay` and `balance`"),
-    ("pay", "--to --amount NUMBER", "the recipient and the amount are positional, and `--wait=6` needs its `=`: `rumormill pay 8f3ac21e 12.50 --wait=6`"),
+    ("pay", "--to --amount NUMBER", "the recipient and then the amount are positional, and `--wait=6` needs its `=`: `rumormill pay 8f3ac21e 12.50 --wait=6`"),
+    ("pay", "--from --sender", "the coins come from your wallet, or from another with `--wallet FILE`. To pay from a node's own account, press $ on its dashboard"),
     ("web", "--port -p --host NUMBER", "use `--listen 127.0.0.1:8000`"),
 ];
 
@@ -174,6 +180,10 @@ fn misspelled(command: &Command, guess: &str) -> Option<String> {
 
     let completed = names.iter().copied().find(|name| letters.len() >= MIN_PREFIX && name.starts_with(letters));
     let meant = completed.or_else(|| nearest(letters, names))?;
+    // Clap takes no word after `--` for a subcommand.
+    if meant == guess {
+        return Some("leave out the `--` before it, which only `cargo run` needs".to_owned());
+    }
     Some(format!("did you mean `{}{meant}`?", if is_option { "--" } else { "" }))
 }
 

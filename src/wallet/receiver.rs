@@ -29,7 +29,7 @@ impl FromStr for Receiver {
             return Ok(Self::Name(text.to_owned()));
         }
         let hint = match text.parse::<u16>() {
-            Ok(port) => format!(". The peer on this port is :{port}"),
+            Ok(port) => format!(". If that's the amount, put it after the recipient. If it's a peer's port, write :{port}"),
             Err(_) => ". If that's a peer's name, give its address instead".to_owned(),
         };
         text.parse().map(Self::Account).map_err(|error| error + &hint)

@@ -280,7 +280,16 @@ pub fn nearest<'a>(found: &str, known: impl IntoIterator<Item = &'a str>) -> Opt
     // Names of very different lengths are not compared, since that takes time proportional to both.
     let candidates = known.into_iter().filter(|name| name.chars().count().abs_diff(length) <= limit);
     let distances = candidates.map(|name| (strsim::osa_distance(&found, &normalize(name)), name));
-    distances.min_by_key(|(distance, _)| *distance).filter(|(distance, _)| *distance <= limit).map(|(_, name)| name)
+    let slips = distances.filter(|(distance, name)| *distance <= limit && !has_another_word(&found, &normalize(name)));
+    slips.min_by_key(|(distance, _)| *distance).map(|(_, name)| name)
+}
+
+/// Whether a whole word differs between two names, as in `max-peers` and `min-peers`. That's another meaning, however few the letters.
+fn has_another_word(first: &str, second: &str) -> bool {
+    let words = first.split('-').zip(second.split('-'));
+    let mut with_letters = words.filter(|(word, _)| word.contains(char::is_alphabetic));
+    let is_aligned = first.matches('-').count() == second.matches('-').count();
+    is_aligned && with_letters.any(|(word, other)| strsim::osa_distance(word, other) > (word.chars().count() / 3).max(1))
 }
 
 /// A whole number that is not negative.
