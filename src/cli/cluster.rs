@@ -1,6 +1,7 @@
 //! `rumormill cluster`: runs the nodes of a preset, in this process or one process each.
 
 use super::guesses;
+use super::help;
 use super::preset::{check_story, print_remarks};
 use crate::config::{paths, values};
 use crate::error::CliError;
@@ -31,7 +32,8 @@ use std::time::Duration;
 use tokio::runtime::Handle;
 
 #[derive(Debug, clap::Args)]
-#[command(after_help = EXAMPLES)]
+#[command(help_template = help::EXAMPLES_FIRST, before_help = EXAMPLES, after_long_help = DETAILS)]
+#[command(mut_args = |argument| help::shorten(argument, &SHORT_HELP))]
 pub(super) struct ClusterArguments {
     /// A built-in preset (see `rumormill preset list`) or a preset file [default: the one in --data-dir, or ring-8]
     #[arg(value_name = "PRESET")]
@@ -107,16 +109,25 @@ pub(super) struct ClusterArguments {
 
 const EXAMPLES: &str = "\
 Examples:
-  Run eight nodes in a ring:
-    rumormill cluster
-  Play a demo:
-    rumormill cluster partition-heal
+  rumormill cluster
+  rumormill cluster partition-heal
+  rumormill cluster hello --headless --duration 30s";
+
+/// The arguments that `-h` shows, so that it fits on a screen of 80x24.
+const SHORT_HELP: [(&str, &str); 7] = [
+    ("preset", "A name from `rumormill preset list`, or a file [default: ring-8]"),
+    ("data_dir", "Keep the cluster here, and resume it from here"),
+    ("engine", "Run in a simulation, or on sockets"),
+    ("set", "Override a preset value, such as nodes.count=5"),
+    ("seed", "Random seed for keys, links and traffic"),
+    ("duration", "Stop after this long, and check the expectations"),
+    ("record", "Record the run, for `rumormill replay`"),
+];
+
+const DETAILS: &str = "\
+More examples:
   Run a cluster that you can stop and resume:
     rumormill cluster hello --data-dir lab --port 9000
-  Print log lines and a verdict:
-    rumormill cluster hello --headless --duration 30s
-
-More examples:
   Run in virtual time, where P pauses and + speeds up:
     rumormill cluster churn --engine simulation
   Give each node its own process:

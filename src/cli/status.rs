@@ -64,6 +64,8 @@ The exit code is 0 if the node and the network around it are healthy, and otherw
 
 /// The number of events that are listed.
 const EVENTS: usize = 10;
+/// A report of this many rows may scroll its first line away, so a terminal gets that again at the end.
+const SMALL_SCREEN: usize = 22;
 
 impl StatusArguments {
     /// The node, and how long to wait for it.
@@ -151,6 +153,10 @@ async fn report(status: &NodeStatus, client: &Client, crashed: &[Stopped]) -> St
     }
     section("problems", status.problems.iter().map(|problem| sanitize(problem) + "\n").collect());
     section("your other nodes that are down", stopped::table(crashed));
+
+    if io::stdout().is_terminal() && text.lines().count() >= SMALL_SCREEN {
+        text.push_str(&format!("\n{}\n", verdict(status)));
+    }
     text
 }
 
@@ -217,10 +223,15 @@ fn sync_line(sync: &SyncStatus) -> String {
     format!("{}{left}", sync.summary.as_deref().unwrap_or_default())
 }
 
+/// `alice · healthy`
+fn verdict(status: &NodeStatus) -> String {
+    let name = status.label.as_ref().unwrap_or(&status.name);
+    sanitize(&format!("{name} · {}", status.health.to_lowercase()))
+}
+
 /// `rpc` is the address of the server that answered.
 fn describe(status: &NodeStatus, overview: Option<&Overview>, rpc: &str) -> String {
-    let name = status.label.as_ref().unwrap_or(&status.name);
-    let mut text = sanitize(&format!("{name} · {}", status.health.to_lowercase())) + "\n\n";
+    let mut text = verdict(status) + "\n\n";
     let mut line = |label: &str, value: String| {
         // Writing to a string cannot fail.
         let _ = writeln!(text, "{label:<10} {}", sanitize(&value));

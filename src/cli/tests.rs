@@ -28,13 +28,18 @@ fn examples_come_before_the_options() {
 }
 
 #[test]
-fn short_help_of_a_node_fits_on_a_screen_and_begins_with_examples() {
-    let help =
-        |flag| Arguments::command().term_width(80).try_get_matches_from(["rumormill", "node", flag]).unwrap_err().to_string();
-    let short = help("-h");
-    assert!(short.lines().count() < 24 && short.lines().all(|line| line.len() <= 80), "{short}");
-    assert!(short.find("Examples").unwrap() < short.find("Arguments").unwrap(), "{short}");
-    assert!(help("--help").contains("--max-inbound") && help("--help").contains("up to 100"));
+fn short_help_fits_on_a_screen_and_begins_with_examples() {
+    let help = |command, flag| {
+        Arguments::command().term_width(80).try_get_matches_from(["rumormill", command, flag]).unwrap_err().to_string()
+    };
+    let commands = [("node", "--max-inbound"), ("cluster", "--fail-fast"), ("watch", "--topology")];
+    for (command, rare) in commands.into_iter().filter(|(command, _)| *command != "watch" || cfg!(feature = "rpc")) {
+        let short = help(command, "-h");
+        assert!(short.lines().count() < 24 && short.lines().all(|line| line.len() <= 80), "{short}");
+        assert!(short.find("Examples").unwrap() < short.find("Arguments").unwrap(), "{short}");
+        assert!(help(command, "--help").contains(rare));
+    }
+    assert!(help("node", "--help").contains("up to 100"));
 }
 
 /// What a reader of the guide types in place of its placeholders and shell variables.

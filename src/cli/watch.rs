@@ -1,5 +1,6 @@
 //! `rumormill watch`: nodes that run elsewhere, on one dashboard.
 
+use super::help;
 use super::remote::TokenArguments;
 use crate::config::values::{self, NodeName};
 use crate::error::CliError;
@@ -16,7 +17,8 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 
 #[derive(Debug, clap::Args)]
-#[command(after_help = EXAMPLES)]
+#[command(help_template = help::EXAMPLES_FIRST, before_help = EXAMPLES, after_long_help = DETAILS)]
+#[command(mut_args = |argument| help::shorten(argument, &SHORT_HELP))]
 pub(super) struct WatchArguments {
     /// Nodes to show: local ports, HOST:PORT, data directories or names [default: all your nodes on this machine, including any
     /// that crashed or that you start later; failing that, your cluster]
@@ -32,7 +34,7 @@ pub(super) struct WatchArguments {
     /// dashboard changes it
     #[arg(long, value_name = "NAME", default_value = "free", value_parser = topology, requires = "listen")]
     topology: ClassTopology,
-    /// Directory containing the browser page, for members who don't have this program [default: `web` beside this program]
+    /// Directory containing the browser page, for members who don't have this program [default: as for `rumormill web`]
     #[arg(long, value_name = "DIRECTORY", requires = "listen")]
     page: Option<PathBuf>,
     /// Let pages from this origin join too, such as `https://class.example.org`; can be repeated
@@ -58,7 +60,18 @@ Examples:
   Watch all your nodes on this machine:
     rumormill watch
   Open one node's own dashboard:
-    rumormill watch 8081
+    rumormill watch 8081";
+
+/// The arguments that `-h` shows, so that it fits on a screen of 80x24.
+const SHORT_HELP: [(&str, &str); 4] = [
+    ("nodes", "Ports, HOST:PORT, directories or names [default: all yours]"),
+    ("listen", "Start a class that others can join"),
+    ("record", "Record all nodes, for `rumormill replay`"),
+    ("token_file", "File with the token of a node on another machine"),
+];
+
+const DETAILS: &str = "\
+More examples:
   Watch nodes on other machines:
     rumormill watch 10.0.0.5:8080 10.0.0.6:8080 --token-file token
   Start a class, and print how others can join:

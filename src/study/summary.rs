@@ -140,8 +140,8 @@ pub(super) fn read(study: &Study, results: &mut Results) -> Result<Summary, CliE
         let has_failed = [Verdict::Missed.into_str(), CRASHED].contains(&verdict);
         if has_failed && failures.len() < MAX_FAILURES {
             // Earlier versions only named the failures of protocols.
-            let failure = Some(study.cell(row, "failure")).filter(|failure| !failure.is_empty()).unwrap_or(verdict);
-            failures.push(FailedRun { run, failure: failure.to_owned(), drawn: study.cell(row, "drawn").to_owned() });
+            let failure = Some(content(study.cell(row, "failure"))).filter(|failure| !failure.is_empty()).unwrap_or(verdict);
+            failures.push(FailedRun { run, failure: failure.to_owned(), drawn: content(study.cell(row, "drawn")).to_owned() });
         }
 
         let mut values = Vec::with_capacity(positions.len());
@@ -161,12 +161,17 @@ pub(super) fn read(study: &Study, results: &mut Results) -> Result<Summary, CliE
 
 /// Whether a run's protocol has sent messages without saying which of them were repeats.
 fn hides_duplicates(study: &Study, row: &[String]) -> bool {
-    !study.cell(row, "protocol_messages").is_empty() && study.cell(row, "protocol_duplicates").is_empty()
+    !content(study.cell(row, "protocol_messages")).is_empty() && content(study.cell(row, "protocol_duplicates")).is_empty()
+}
+
+/// R saves an empty cell as `NA`.
+fn content(cell: &str) -> &str {
+    if cell == "NA" { "" } else { cell }
 }
 
 /// The number in a cell. That of a figure which the run does not have is empty, and gives NaN.
 fn read_figure(column: &str, cell: &str) -> Result<f64, CliError> {
-    if cell.is_empty() {
+    if content(cell).is_empty() {
         return Ok(f64::NAN);
     }
     cell.parse().map_err(|_| {
@@ -174,12 +179,24 @@ fn read_figure(column: &str, cell: &str) -> Result<f64, CliError> {
     })
 }
 
-/// A row for each setting with its means. `±` is half of the 95 % confidence interval.
-pub(super) fn table(study: &Study, groups: &[Group]) -> String {
+/// A row for each setting with its means. `±` is half of the 95 % confidence interval. Figures are left out until it fits into
+/// `width`, first those that are the same in all rows, and then the least important.
+pub(super) fn table(study: &Study, groups: &[Group], width: usize) -> String {
     let is_measured = |figure: usize| groups.iter().any(|group| group.figures[figure].count > 0);
     let shown = |name: &str| study.figures.iter().position(|figure| figure == name).filter(|figure| is_measured(*figure));
     let values = study.figures.iter().map(String::as_str).filter(|name| is_protocol_mean(name));
-    let figures: Vec<_> = values.chain(MAIN.iter().map(|(name, _)| *name)).filter_map(shown).collect();
+    let mut figures: Vec<_> = values.chain(MAIN.iter().map(|(name, _)| *name)).filter_map(shown).collect();
+    loop {
+        let table = table_of(study, groups, &figures);
+        if figures.len() <= 1 || table.lines().all(|line| line.chars().count() <= width) {
+            return table;
+        }
+        let constant = figures.iter().rposition(|figure| !Group::differ(groups, *figure));
+        figures.remove(constant.unwrap_or(figures.len() - 1));
+    }
+}
+
+fn table_of(study: &Study, groups: &[Group], figures: &[usize]) -> String {
     let keys = study.vary.iter().map(|vary| vary.key.clone());
     let names = ["Runs", "Met"].map(str::to_owned).into_iter().chain(figures.iter().map(|figure| title(&study.figures[*figure])));
     let mut rows = vec![keys.chain(names).collect::<Vec<_>>()];
@@ -202,6 +219,12 @@ pub(super) mod tests {
     pub(in crate::study) fn study(vary: &[&str]) -> Study {
         let vary: Vec<_> = vary.iter().map(|text| text.parse().unwrap()).collect();
         Study::new("stale-blocks", &[], &vary, "1..4".parse().ok()).unwrap()
+    }
+
+    #[test]
+    fn cell_that_r_has_saved_as_missing_is_no_mistake() {
+        assert!(read_figure("stale", "NA").unwrap().is_nan());
+        assert!(read_figure("stale", "NB").is_err());
     }
 
     /// Each figure has a value for each setting and seed.
