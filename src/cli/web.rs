@@ -18,7 +18,7 @@ pub(super) struct WebArguments {
     /// Address to listen on; 0.0.0.0:8000 lets others on your network open the page
     #[arg(long, value_name = "ADDRESS", value_parser = address, default_value = "127.0.0.1:8000")]
     listen: SocketAddr,
-    /// Directory containing the page's files [default: `web` beside this program]
+    /// Directory containing the page's files [default: `web` beside this program, or `dist/web` in a checkout]
     #[arg(long, value_name = "DIRECTORY")]
     directory: Option<PathBuf>,
 }
@@ -29,10 +29,8 @@ Examples:
     rumormill web
   Serve it to everyone on your network:
     rumormill web --listen 0.0.0.0:8000
-  Serve the page that scripts/web has built in a checkout:
-    rumormill web --directory dist/web
 
-The page simulates its network in the browser; this command only serves the files.";
+In a checkout, run scripts/web first to build the page. It simulates its network in the browser; this command only serves the files.";
 
 fn address(text: &str) -> Result<SocketAddr, &'static str> {
     text.parse().map_err(|_| "write an IP address and a port, as in 127.0.0.1:8000, or 0.0.0.0:8000 to let other machines in")

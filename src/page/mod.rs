@@ -17,6 +17,7 @@ use hyper_util::rt::{TokioIo, TokioTimer};
 use qrcode::render::unicode::Dense1x2;
 use qrcode::{EcLevel, QrCode};
 use rumormill_node::net::bind_tcp;
+use rumormill_scenario::values::shell;
 use std::convert::Infallible;
 use std::net::{IpAddr, Ipv4Addr};
 use std::path::{Path, PathBuf};
@@ -47,25 +48,48 @@ pub(crate) struct Site {
     origins: Arc<[String]>,
 }
 
-impl Site {
-    /// The page in the given directory, or in one beside this program, where the archives have it.
-    pub(crate) fn find(given: Option<PathBuf>) -> Result<Self, CliError> {
-        let of_program = || {
-            // On some systems, this is the path of a link to it, such as `pipx` makes.
-            let program = own_path().ok()?;
-            let directory = program.canonicalize().unwrap_or(program).parent()?.to_owned();
-            // A wheel installs the program in `bin`, and the page in `share`.
-            let shared = directory.with_file_name("share").join("rumormill/web");
-            Some(if shared.is_dir() && !directory.join("web").is_dir() { shared } else { directory.join("web") })
-        };
-        let directory = given.or_else(of_program).unwrap_or_else(|| "web".into());
-        match REQUIRED.iter().find(|name| !directory.join(name).is_file()) {
-            None => Ok(Self { directory: directory.into(), compressed: Arc::default(), node: None, origins: Arc::default() }),
-            Some(name) => Err(CliError::Usage(format!(
-                "{} is missing: build the page with scripts/web in a checkout, and name its directory with --directory dist/web",
-                directory.join(name).display()
-            ))),
+/// Where the page can be: beside this program as in the archives, in `share` as in a wheel, or where `scripts/web` puts it in a checkout.
+fn usual_directories() -> Vec<PathBuf> {
+    const IN_CHECKOUT: &str = "dist/web";
+
+    let mut directories = Vec::new();
+    if let Ok(program) = own_path() {
+        // On some systems, this is the path of a link to it, such as `pipx` makes.
+        let program = program.canonicalize().unwrap_or(program);
+        directories.push(program.with_file_name("web"));
+        if let Some(root) = program.parent().and_then(Path::parent) {
+            directories.push(root.join("share/rumormill/web"));
+            directories.push(root.with_file_name(IN_CHECKOUT));
         }
+    }
+    directories.push(IN_CHECKOUT.into());
+    directories
+}
+
+fn missing_file(directory: &Path) -> Option<PathBuf> {
+    REQUIRED.iter().map(|name| directory.join(name)).find(|path| !path.is_file())
+}
+
+impl Site {
+    /// The page in the given directory, or else in the first of the [usual ones](usual_directories) that has it.
+    pub(crate) fn find(given: Option<PathBuf>) -> Result<Self, CliError> {
+        let candidates = given.map_or_else(usual_directories, |directory| vec![directory]);
+        if let Some(directory) = candidates.iter().find(|directory| missing_file(directory).is_none()) {
+            return Ok(Self {
+                directory: directory.as_path().into(),
+                compressed: Arc::default(),
+                node: None,
+                origins: Arc::default(),
+            });
+        }
+
+        let missing = candidates.first().and_then(|directory| missing_file(directory)).unwrap_or_default();
+        Err(CliError::Usage(format!(
+            "{} is missing. The page is built separately, which needs rustup and takes a few minutes. In a checkout of Rumormill, \
+             run:\n\n  scripts/web\n  {} web",
+            missing.display(),
+            shell::program()
+        )))
     }
 
     /// The policy for a request to this host. The page of a class may connect only to its node, at the same host. Nodes accept only pages
