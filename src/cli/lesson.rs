@@ -64,7 +64,8 @@ pub(super) fn run(arguments: &LessonArguments, shutdown: Shutdown) -> Result<Exi
     let Some(number) = arguments.lesson else {
         let lessons = lessons::numbered().filter_map(|(number, page)| Some((number, Lesson::parse(page)?)));
         let lines = lessons.map(|(number, lesson)| format!("{number:>2}  {}\n{}\n", lesson.title, text(lesson.question, "    ")));
-        write_stdout(&format!("{}\n`rumormill lesson 0` plays the first one.\n", lines.collect::<Vec<_>>().join("\n")));
+        let list = lines.collect::<Vec<_>>().join("\n");
+        write_stdout(&format!("{list}\n`{} lesson 0` plays the first one.\n", shell::program()));
         return Ok(ExitCode::SUCCESS);
     };
     let unknown = || CliError::Usage(format!("there is no lesson {number}: choose 0 to {}", lessons::ALL.len()));
@@ -118,7 +119,7 @@ pub(super) fn run(arguments: &LessonArguments, shutdown: Shutdown) -> Result<Exi
     // The answer is about the setting of the lesson.
     if tried.is_empty() {
         let setting = lesson.setting_to_try().map(shell::quote);
-        let command = setting.map(|setting| format!("\n    rumormill lesson {number} --set {setting}\n"));
+        let command = setting.map(|setting| format!("\n    {} lesson {number} --set {setting}\n", shell::program()));
         write_stdout(&format!("{}\n\n{}\n{}", text(lesson.answer, ""), text(lesson.next, ""), command.unwrap_or_default()));
     }
     if let Some(sequel) = runs.sequel {

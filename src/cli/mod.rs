@@ -10,6 +10,7 @@ pub mod compare;
 mod generate;
 mod guesses;
 mod help;
+mod invocation;
 mod lesson;
 mod node;
 mod node_list;
@@ -53,6 +54,7 @@ use clap::{ArgMatches, CommandFactory, FromArgMatches, Parser};
 use rumormill_node::net::open_files;
 use rumormill_node::proto::ProtocolFactories;
 use rumormill_scenario::CHILD_COMMAND;
+use rumormill_scenario::values::shell;
 use std::io::{self, Write};
 use std::process::ExitCode;
 
@@ -193,6 +195,9 @@ pub fn main() -> ExitCode {
 ///
 /// All subcommands and options work, such as `cluster mesh-16`, except `cluster --processes`.
 pub fn main_with(protocols: ProtocolFactories) -> ExitCode {
+    if let Some(command) = invocation::detect() {
+        shell::set_program(command);
+    }
     let matches = (!playlist::starts_with_picker()).then(parse_or_exit);
 
     // Commands that know what they need say so if that is too much.
@@ -240,6 +245,13 @@ fn parse_or_exit() -> ArgMatches {
     matches.unwrap_or_else(|error| {
         if let Some(text) = oversized::abbreviated(&error.to_string()) {
             write_stderr(format_args!("{text}"));
+            std::process::exit(error.exit_code());
+        }
+
+        // Clap prints in color, but would name a command that the user doesn't have.
+        let text = error.to_string();
+        if error.use_stderr() && shell::runnable(&text) != text {
+            write_stderr(format_args!("{}", text.trim_end()));
             std::process::exit(error.exit_code());
         }
 

@@ -28,7 +28,7 @@ pub(super) async fn print(nodes: &[String]) -> ExitCode {
         text.push_str(&format!("\n{}", stopped::table(&crashed)));
     }
     if let Some(first) = nodes.first() {
-        text.push_str(&format!("\nFor details, name one: rumormill status {}\n", shell::quote(&sanitize(first))));
+        text.push_str(&format!("\nFor details, name one: {} status {}\n", shell::program(), shell::quote(&sanitize(first))));
     }
 
     write_stdout(&text);

@@ -6,6 +6,7 @@ use crate::export::{self, ExportError, Target};
 use crate::output::{align, wrap, write_document, write_stderr, write_stdout};
 use rumormill_scenario::preset::gallery::{self, Choice};
 use rumormill_scenario::preset::{DEMOS, SUMMARIES};
+use rumormill_scenario::values::shell;
 use rumormill_scenario::{BUILT_IN, DEFAULT, Preset, PresetError, format_duration};
 #[cfg(feature = "export")]
 use std::path::{Path, PathBuf};
@@ -140,10 +141,8 @@ fn list_in_groups(columns: usize) -> String {
         lines.push(String::new());
     }
 
-    lines.extend(wrap(
-        "Run `rumormill` to pick one, or start it with `rumormill cluster NAME` or `rumormill lesson NUMBER`.",
-        columns,
-    ));
+    let advice = "Run `rumormill` to pick one, or start it with `rumormill cluster NAME` or `rumormill lesson NUMBER`.";
+    lines.extend(wrap(&shell::runnable(advice), columns));
     lines.join("\n") + "\n"
 }
 

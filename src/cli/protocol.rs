@@ -2,6 +2,7 @@
 
 use crate::error::CliError;
 use crate::output::write_stdout;
+use rumormill_scenario::values::shell;
 use std::fs::{self, File};
 use std::io::Write;
 use std::process::ExitCode;
@@ -104,6 +105,6 @@ pub(super) fn run(ProtocolCommand::New { name, from }: &ProtocolCommand) -> Resu
         write_stdout(&format!("wrote {path}\n"));
     }
     let python = if cfg!(windows) { "py" } else { "python3" };
-    write_stdout(&format!("\nRun it with:\n  rumormill cluster {name}.toml --protocol \"{python} {name}.py\"\n"));
+    write_stdout(&format!("\nRun it with:\n  {} cluster {name}.toml --protocol \"{python} {name}.py\"\n", shell::program()));
     Ok(ExitCode::SUCCESS)
 }

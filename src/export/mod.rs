@@ -129,7 +129,7 @@ pub(crate) fn growth_notice(preset: &Preset, target: Target) -> Option<String> {
 /// The commands that start the nodes of an export in a directory, and watch them; `None` if the target has no nodes.
 pub(crate) fn next_steps(preset: &Preset, target: Target, directory: &Path) -> Option<String> {
     let path = |path: &Path| shell::quote(&path.to_string_lossy()).to_string();
-    let watch = format!("env $(cat {}) rumormill watch", path(&directory.join(TOKEN_FILE)));
+    let watch = format!("env $(cat {}) {} watch", path(&directory.join(TOKEN_FILE)), shell::program());
     let name = project_name(preset);
 
     let (title, commands) = match target {

@@ -61,7 +61,7 @@ impl InvitationFile {
 
     /// The command that joins the cluster.
     pub(crate) fn command(&self) -> String {
-        format!("rumormill node --cluster {}", self.argument)
+        format!("{} node --cluster {}", shell::program(), self.argument)
     }
 
     /// The data directory of the cluster, if it has one.

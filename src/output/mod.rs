@@ -16,14 +16,15 @@ pub(crate) mod stream;
 pub(crate) mod time_zone;
 
 use rumormill_node::util::{escape_unprintable, lock};
+use rumormill_scenario::values::shell;
 use standard::{Backpressure, to_stderr, to_stdout};
 use std::fmt;
 use std::io::{self, ErrorKind, IsTerminal};
 use std::sync::Mutex;
 
-/// Like `eprintln!`, but does not panic if the terminal was closed.
+/// Like `eprintln!`, but does not panic if the terminal was closed. The commands in its advice are made [runnable](shell::runnable).
 pub(crate) fn write_stderr(message: fmt::Arguments<'_>) {
-    to_stderr(&format!("{}\n", escape_unprintable(&message.to_string())));
+    to_stderr(&format!("{}\n", escape_unprintable(&shell::runnable(&message.to_string()))));
 }
 
 /// Why output is missing, for example because a disk is full. The program then exits with 1.

@@ -77,7 +77,9 @@ impl Sweep<'_> {
         }
 
         let Summary { groups, version, failures, .. } = &summary;
-        write_stdout(&summary::table(study, groups));
+        // Scripts get all columns.
+        let width = if io::stdout().is_terminal() { rumormill_ui::terminal_columns() } else { None };
+        write_stdout(&summary::table(study, groups, width.filter(|width| *width > 0).unwrap_or(usize::MAX)));
         let finding = Finding::new(study, groups);
         // Scripts get the table alone.
         if finding.key.is_some() && io::stdout().is_terminal() {
@@ -223,7 +225,8 @@ impl Sweep<'_> {
         let Preset { changes, .. } = &self.study.settings[self.study.setting(run)].preset;
         let changes: String = changes.iter().map(|change| format!(" --set {}", shell::quote(change))).collect();
         let preset = shell::quote(self.preset);
-        format!("rumormill cluster {preset} --headless --seed {}{changes}{}", self.study.seed(run), protocols.arguments())
+        let program = shell::program();
+        format!("{program} cluster {preset} --headless --seed {}{changes}{}", self.study.seed(run), protocols.arguments())
     }
 }
 

@@ -18,6 +18,14 @@ fn wrong_guess_gets_the_right_command_and_no_other() {
         ("node node.toml", "`--config node.toml`"),
         ("node --datadir x", "did you mean `--data-dir`?"),
         ("node --duration 5s", "`--duration` is an option of `cluster`"),
+        ("node --max-peers 5", "`--max-inbound`"),
+        ("node --tls", "`--transport tls`"),
+        ("node --difficulty 3", "`--tries`"),
+        ("cluster --block-time 1s", "`--set nodes.mining.block_time=1s`"),
+        ("-- node", "leave out the `--`"),
+        ("ban bob", "`rumormill rpc net_ban peer=bob`"),
+        ("pay --from alice bob 5", "`--wallet FILE`"),
+        ("pay 5 bob", "put it after the recipient"),
         ("cluster --nodes 5", "use `--set nodes.count=5`"),
         ("cluster 5", "`--set nodes.count=5`"),
         ("cluster hello --rpc 9000", "`--rpc=9000`"),
@@ -53,10 +61,50 @@ fn wrong_guess_gets_the_right_command_and_no_other() {
 #[test]
 fn changes_that_tips_suggest_work() {
     let home = lab::home();
-    for change in ["nodes.count=5", "links.latency=100ms", "links.loss=1%", "topology.kind=line"] {
+    for change in ["nodes.count=5", "links.latency=100ms", "links.loss=1%", "topology.kind=line", "nodes.mining.block_time=1s"] {
         let (code, _, errors) = run_in(home.path(), &format!("cluster --set {change} --engine simulation --duration 1s"));
         assert_ne!(code, Some(2), "{change}: {errors}");
     }
+}
+
+#[test]
+fn name_with_another_word_is_never_suggested() {
+    let home = lab::home();
+    let home = home.path();
+    fs::write(home.join("node.toml"), "max_peers = 5\n").unwrap();
+    for line in ["node --config node.toml --print-config", "node --top-peers 5", "cluster --run-time 1s"] {
+        let errors = error_of(home, line, 2);
+        assert!(!errors.contains("did you mean"), "{line}: {errors}");
+    }
+    assert!(error_of(home, "node --min-pers 5", 2).contains("did you mean `--min-peers`?"));
+}
+
+#[test]
+fn hints_name_a_command_that_exists() {
+    let home = lab::home();
+    let home = home.path();
+    let hint_of = |line: &str, path: &std::path::Path| {
+        let mut command = program(home);
+        command.args(line.split(' ')).env("CARGO_PKG_NAME", "rumormill").env_remove("CARGO_BIN_EXE_rumormill").env("PATH", path);
+        let (_, output, errors) = run(command);
+        output + &errors
+    };
+
+    let installed = std::path::Path::new(env!("CARGO_BIN_EXE_rumormill")).parent().unwrap();
+    for (line, hint) in [("start", " node 8080`"), ("status", " node`"), ("lesson", " lesson 0`")] {
+        let text = hint_of(line, home);
+        assert!(text.contains("`cargo run ") && text.contains(&format!("--{hint}")), "{text}");
+        assert!(hint_of(line, installed).contains(&format!("`rumormill{hint}")));
+    }
+}
+
+#[test]
+fn preset_without_a_title_is_named_after_its_file() {
+    let home = lab::home();
+    let home = home.path();
+    fs::write(home.join("first.toml"), "seed = 1\nengine = 'simulation'\nnodes.count = 2\ntopology.kind = 'line'\n").unwrap();
+    let output = output_of(home, "cluster first.toml --duration 1s");
+    assert!(output.contains("first with 2 nodes ran for 1s") && !output.contains("first: \n"), "{output}");
 }
 
 #[test]

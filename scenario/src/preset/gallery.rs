@@ -2,6 +2,7 @@
 
 use super::lessons::{self, Lesson};
 use super::{BUILT_IN, DEMOS, SUMMARIES};
+use crate::values::shell;
 
 const PLAY: &[&str] = &["ring-8", "hello"];
 const GOSSIP: &[&str] =
@@ -61,8 +62,8 @@ impl Choice {
     /// The command that starts it.
     pub fn command(self) -> String {
         match self {
-            Self::Preset(name) => format!("rumormill cluster {name}"),
-            Self::Lesson(number) => format!("rumormill lesson {number}"),
+            Self::Preset(name) => format!("{} cluster {name}", shell::program()),
+            Self::Lesson(number) => format!("{} lesson {number}", shell::program()),
         }
     }
 

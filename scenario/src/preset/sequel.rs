@@ -3,6 +3,7 @@
 use super::DEMOS;
 use super::gallery::Choice;
 use super::lessons;
+use crate::values::shell;
 use serde::{Deserialize, Serialize};
 
 /// What the end of a story offers next. The first lesson follows the last demo.
@@ -33,8 +34,8 @@ impl Sequel {
     /// The command that plays it.
     pub fn command(&self) -> String {
         match self {
-            Self::Demo(name) => format!("rumormill cluster {name}"),
-            Self::Lesson(number) => format!("rumormill lesson {number}"),
+            Self::Demo(name) => format!("{} cluster {name}", shell::program()),
+            Self::Lesson(number) => format!("{} lesson {number}", shell::program()),
         }
     }
 

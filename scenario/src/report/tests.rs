@@ -251,6 +251,7 @@ fn all_fields_are_documented() {
     let run = simulate(&text, 7, Speed::FULL, Vec::new());
     let preset = Preset { skipped_expectations: vec!["one".to_owned()], ..Preset::parse("small", &text).unwrap() };
     let report = Report { preset: &preset, plan: &Plan::new(&preset), outcome: &run.outcome, facts: run.checker.facts() }.data();
+    let report = FullReport { run: report, protocol: Some(ProtocolFigures::default()) };
     let mut found = BTreeMap::new();
     fields(&json!(report), "", &mut found);
     for section in format!("`\n{page}").split("\n### `") {

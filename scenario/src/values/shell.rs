@@ -1,6 +1,30 @@
 //! Writes commands that people paste into a shell.
 
 use std::borrow::Cow;
+use std::sync::OnceLock;
+
+const NAME: &str = "rumormill";
+
+static PROGRAM: OnceLock<String> = OnceLock::new();
+
+/// Says what starts this program where `rumormill` doesn't, such as `cargo run --`. Only the first call counts.
+pub fn set_program(command: String) {
+    let _ = PROGRAM.set(command);
+}
+
+/// The words with which a command for this program begins.
+pub fn program() -> &'static str {
+    PROGRAM.get().map_or(NAME, String::as_str)
+}
+
+/// Has the commands that a message names between backticks begin with [`program`].
+pub fn runnable(message: &str) -> String {
+    let mut text = message.to_owned();
+    for end in [' ', '`'] {
+        text = text.replace(&format!("`{NAME}{end}"), &format!("`{}{end}", program()));
+    }
+    text
+}
 
 /// Quotes a word unless it means only itself in both bash and zsh.
 pub fn quote(word: &str) -> Cow<'_, str> {

@@ -121,7 +121,7 @@ fn tip(method: &Value, words: &[String]) -> String {
     if is_made_up && method["name"] == "lab_fault" {
         let keys: Vec<&str> = words.iter().map(|word| word.strip_prefix("fault=").unwrap_or(word)).collect();
         let fault = shell::quote(&format!("fault={}", sanitize(&keys.join(" ")))).to_string();
-        return format!("\n\n  tip: the whole fault is one parameter: rumormill rpc lab_fault {fault}");
+        return format!("\n\n  tip: the whole fault is one parameter: {} rpc lab_fault {fault}", shell::program());
     }
 
     let mut described = method["params"].as_array().into_iter().flatten();

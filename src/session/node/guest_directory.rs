@@ -42,7 +42,7 @@ pub(super) fn claim(path: &Path, network: &Network) -> Result<Claim, StoreError>
             return refused("it holds another chain", CHOOSE_ANOTHER);
         }
         if last_realm(path, &fingerprint).is_some_and(|last| last != realm && last != running_realm) {
-            let reset = format!("rumormill store reset {}", shell::quote(&path.to_string_lossy()));
+            let reset = format!("{} store reset {}", shell::program(), shell::quote(&path.to_string_lossy()));
             let remedy = format!("To keep the old key and follow this copy, run `{reset}` and restart the node");
             return refused("it holds the chain of another copy of this cluster", &remedy);
         }

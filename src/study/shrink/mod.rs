@@ -130,7 +130,8 @@ impl Shrink<'_> {
             self.search_command
         ));
         let path = saved.to_string_lossy();
-        write_stdout(&format!("To play it:\n  rumormill cluster {}{}\n", shell::quote(&path), self.protocols.arguments()));
+        let command = format!("{} cluster {}{}", shell::program(), shell::quote(&path), self.protocols.arguments());
+        write_stdout(&format!("To play it:\n  {command}\n"));
     }
 }
 

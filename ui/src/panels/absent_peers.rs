@@ -44,7 +44,7 @@ fn advice(ctx: &RenderContext<'_>, node: &Node) -> Vec<(&'static str, String)> {
         let ip = if address.ip().is_unspecified() { Ipv4Addr::LOCALHOST.into() } else { address.ip() };
         let port = address.port().checked_add(1).unwrap_or(u16::MAX - 1);
         let own = SocketAddr::new(ip, address.port()).to_string();
-        ("Start a peer in another terminal:  ", format!("rumormill node {port} {}", shell::quote(&own)))
+        ("Start a peer in another terminal:  ", format!("{} node {port} {}", shell::program(), shell::quote(&own)))
     });
     let key = ctx.key_label(Action::Connect).map(|key| ("Or connect to a running node:      ", format!("press {key}")));
     command.into_iter().chain(key).collect()

@@ -12,6 +12,7 @@ use crate::view_id::ViewId;
 use ratatui::layout::Rect;
 use rumormill_scenario::state::diagnosis::ProblemGroup;
 use rumormill_scenario::state::model::{ClockMode, NodeState, ProblemKind, RunKind, Severity};
+use rumormill_scenario::values::shell;
 
 /// The keys that a screen puts into the footer.
 #[derive(Clone, Copy)]
@@ -201,11 +202,11 @@ pub(crate) fn starting(ctx: &mut RenderContext<'_>, area: Rect) {
         writer.end_at(8).put("q", theme.title).put(" quit", theme.label);
     }
     let advice = [
-        ("None of your nodes runs on this machine. They appear here when they start.", ""),
-        ("Start one in another terminal:  ", "rumormill node 8080"),
-        ("Or name one on another machine: ", "rumormill watch HOST:PORT --token-file FILE"),
+        ("None of your nodes runs on this machine. They appear here when they start.", String::new()),
+        ("Start one in another terminal:  ", format!("{} node 8080", shell::program())),
+        ("Or name one on another machine: ", format!("{} watch HOST:PORT --token-file FILE", shell::program())),
     ];
     for (row, (text, typed)) in advice.into_iter().enumerate().filter(|_| is_searching) {
-        ctx.line(layout::row(area, row + 2)).skip(1).put(text, theme.text).put(typed, theme.accent.bold());
+        ctx.line(layout::row(area, row + 2)).skip(1).put(text, theme.text).put(&typed, theme.accent.bold());
     }
 }
