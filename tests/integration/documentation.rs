@@ -50,6 +50,14 @@ fn generated_tables_are_up_to_date() {
     }
 }
 
+#[test]
+fn reference_of_recordings_lists_every_event() {
+    let page = read("docs/reference/recording.md");
+    for name in rumormill_node::proto::Event::NAMES {
+        assert!(page.contains(&format!("`{name}`")), "{name}");
+    }
+}
+
 fn commands_table(program: &clap::Command) -> String {
     let commands = program.get_subcommands().filter(|command| !command.is_hide_set() && command.get_name() != "help");
     let rows = commands.map(|command| format!("| `{}` | {} |\n", command.get_name(), command.get_about().unwrap()));
@@ -111,7 +119,7 @@ fn numbers_are_those_of_the_code() {
         ("docs/reference/recording.md", format!("at most {} marks", recording::MARKS)),
         ("docs/reference/rpc.md", format!("on its port + {}", rumormill::rpc::PORT_OFFSET)),
         ("docs/reference/rpc.md", format!("batches of up to {}", rumormill::rpc::limits::BATCH)),
-        ("docs/reference/simulation-model.md", format!("| {}, with about", exact(scenario::MAX_SIMULATED_NODES.into()))),
+        ("docs/reference/simulation-model.md", format!("| Nodes | {}. ", exact(scenario::MAX_SIMULATED_NODES.into()))),
         ("docs/reference/simulation-model.md", format!("| {}, or 500,000 from", exact(scenario::MAX_LINKS))),
     ] {
         // A sentence can continue on the next line.
@@ -127,17 +135,18 @@ fn numbers_are_those_of_the_code() {
     }
 }
 
-/// Only the first screen of README builds the program. All others are for the installed one, except examples.
+/// Until it explains installing, the README needs only the first build. All other commands are for the installed program, except examples.
 #[test]
 fn commands_start_with_the_name_of_the_program() {
     for (path, text) in pages() {
         let is_readme = path == self::path("README.md");
-        let cargo = text.lines().filter(|line| line.contains("cargo run"));
+        let cargo = text.lines().filter(|line| line.replace("`cargo run --`", "").contains("cargo run"));
         let wrong: Vec<_> = cargo.filter(|line| !line.contains("--example") && !line.contains("--manifest-path")).collect();
-        let quick_start = text.split("\n## ").next().filter(|_| is_readme);
+        let quick_start = text.split("\n## Installing").next().filter(|_| is_readme);
         let is_allowed = |line: &&str| quick_start.is_some_and(|block| block.contains(line));
         assert!(wrong.iter().all(is_allowed), "{}: write `rumormill` instead of `cargo run --`: {wrong:#?}", path.display());
         assert!(quick_start.is_none_or(|block| block.contains("cargo run -- node 8081 127.0.0.1:8080")));
+        assert!(quick_start.is_none_or(|block| !block.contains("\nrumormill ")), "nothing is installed yet");
     }
 }
 

@@ -28,8 +28,9 @@ cat >"$work/bin/rumormill" <<'END'
 printf '<%s>' "$@" >"$ARGUMENTS"
 [ -z "${DRY_RUN:-}" ] || exit 0
 if [ "$(basename "$0")" = cargo ]; then
-    [ "$1 ${2:-}" = "run --" ] || exit 0
-    shift 2
+    [ "$1" = run ] || exit 0
+    shift
+    [ "${1:-}" != -- ] || shift
 fi
 exec "$PROGRAM" "$@"
 END
