@@ -176,8 +176,8 @@ class Protocol:
     def heard(self, rumor: object, peer: str | None = None) -> None:
         """Reports that a copy of a rumor has arrived from a peer, or without one that this node starts it. It sends nothing.
 
-        Call it for every copy, also for repeats. The dashboard then follows the rumor like a published message, and results have its
-        coverage, latency, hops and duplicates. `rumor` names it: a string or a number that is the same on all nodes.
+        Call it for every copy, also for repeats. The dashboard then follows the rumor like a published message, and results have
+        its coverage, latency, hops and duplicates. `rumor` names it: a string or a number that is the same on all nodes.
         """
         self._rumormill.add({"do": "heard", "rumor": str(rumor), "from": peer})
 

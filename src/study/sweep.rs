@@ -79,11 +79,13 @@ impl Sweep<'_> {
         let Summary { groups, version, failures, .. } = &summary;
         // Scripts get all columns.
         let width = if io::stdout().is_terminal() { rumormill_ui::terminal_columns() } else { None };
-        write_stdout(&summary::table(study, groups, width.filter(|width| *width > 0).unwrap_or(usize::MAX)));
+        let width = width.filter(|width| *width > 0).unwrap_or(usize::MAX);
+        write_stdout(&summary::table(study, groups, width));
         let finding = Finding::new(study, groups);
         // Scripts get the table alone.
         if finding.key.is_some() && io::stdout().is_terminal() {
-            write_stdout(&format!("\n{}\n\n", finding.sentences.join("\n")));
+            let lines: Vec<_> = finding.sentences.iter().flat_map(|sentence| output::wrap(sentence, width)).collect();
+            write_stdout(&format!("\n{}\n\n", lines.join("\n")));
         }
         if let Some(path) = self.page {
             let text = page::html(study, groups, &finding, failures, version);
