@@ -31,10 +31,8 @@ PROGRAM = "target/debug/rumormill"
 BACKGROUND, FOREGROUND = (24, 24, 32), (214, 218, 230)
 # What the dashboard asks the terminal, and the answers for which it chooses its dark palette.
 ANSWERS = {b"\x1b]10;?": b"\x1b]10;rgb:d6/da/e6\x07", b"\x1b]11;?": b"\x1b]11;rgb:18/18/20\x07", b"\x1b[c": b"\x1b[?62c"}
-# The speed of the demo, and how long the film stays at its pauses.
-SPEED = "6x"
-SECONDS_TO_READ = 2.5
-SECONDS_AT_THE_END = 5
+# How long the cluster runs before the film begins, so that it has a chain to sync.
+WARM_UP_SECONDS = 90
 
 
 def install():
@@ -312,6 +310,8 @@ def record_double_spend(painter):
     terminal = Terminal([PROGRAM, "cluster", "double-spend"])
     for note in ("hands over its goods", "already mined a secret"):
         terminal.wait_for(note)
+        # A key that comes together with a slide doesn't dismiss it.
+        terminal.run(1)
         terminal.press(" ")
     terminal.wait_for("looks safe")
     terminal.run(2.5)
@@ -333,9 +333,9 @@ def record_sequence(painter):
 
 
 def record_demo(painter):
-    """A cluster splits, two branches grow, and one of them is dropped when it heals."""
+    """Somebody plays with the default cluster: a message, a spammer, a split, and a new node. Waits are sped up."""
     frames = []
-    terminal = Terminal([PROGRAM, "cluster", "partition-heal", "--speed", SPEED])
+    terminal = Terminal([PROGRAM, "cluster", "--no-rpc"])
 
     def film(seconds):
         start = time.monotonic()
@@ -344,14 +344,51 @@ def record_demo(painter):
             terminal.run(start + (frame + 1) / FRAMES_PER_SECOND - time.monotonic())
             frames.append(painter.draw(terminal.screen))
 
-    terminal.wait_for("step 1 of")
-    while "the end" not in terminal.screen.display[0]:
+    def film_until(text, speed=1):
+        for _ in range(30 * FRAMES_PER_SECOND):
+            if any(text in line for line in terminal.screen.display):
+                return
+            terminal.run((speed - 1) / FRAMES_PER_SECOND)
+            film(1 / FRAMES_PER_SECOND)
+        sys.exit(f"the dashboard does not show {text!r}:\n" + "\n".join(terminal.screen.display))
+
+    def type_in(command):
+        for word in command.split():
+            terminal.press(word + " ")
+            film(0.2)
         film(0.4)
-        if "paused" in terminal.screen.display[0] and "the end" not in terminal.screen.display[0]:
-            film(SECONDS_TO_READ)
-            terminal.press(" ")
-            film(0.6)
-    film(SECONDS_AT_THE_END)
+        terminal.press("\r")
+
+    terminal.run(WARM_UP_SECONDS)
+    film(1)
+    terminal.press("M")
+    film(3.5)
+
+    terminal.press("jjjf")
+    film(0.4)
+    while not any("floods them" in line for line in terminal.screen.display):
+        terminal.press("j")
+        terminal.run(0.15)
+    film(1.4)
+    terminal.press("\r")
+    film(0.6)
+    terminal.press("\r")
+    film_until("banned by", speed=3)
+    film(2)
+    terminal.press("u")
+    film(1.2)
+
+    type_in(":partition n0..n3")
+    film_until("fork since", speed=3)
+    film(2)
+    terminal.press("u")
+    film_until("agree", speed=3)
+    film(1.2)
+
+    terminal.press("A")
+    film(1.2)
+    terminal.press("5")
+    film(8)
     terminal.quit()
     # One palette for all frames, so that unchanged cells are equal.
     cells = list(painter.cells.values())
@@ -365,7 +402,7 @@ def record_demo(painter):
     size = os.path.getsize("demo.gif")
     print(f"demo.gif: {len(frames)} frames, {size} bytes")
     if size > MAX_BYTES:
-        sys.exit(f"demo.gif is larger than {MAX_BYTES} bytes: raise SPEED")
+        sys.exit(f"demo.gif is larger than {MAX_BYTES} bytes: lower FRAMES_PER_SECOND")
 
 
 def main():
