@@ -71,7 +71,8 @@ fn error_of_a_program_ends_only_its_run() {
     let (code, _, errors) = folder.run("sweep test.toml --protocol 'sh test.sh' --seeds 7..9 --jobs 1 --out runs.csv");
     assert!(code == Some(1) && errors.contains("--seed 8 --protocol 'sh test.sh'"), "{errors}");
     let results = folder.read("runs.csv");
-    assert_eq!(results.lines().map(|row| row.rsplit(',').nth(1).unwrap()).collect::<Vec<_>>(), ["failure", "", failure, ""]);
+    let column = results.lines().next().unwrap().rsplit(',').position(|name| name == "failure").unwrap();
+    assert_eq!(results.lines().skip(1).map(|row| row.rsplit(',').nth(column).unwrap()).collect::<Vec<_>>(), ["", failure, ""]);
 
     assert_eq!(folder.cluster("--seed 8 --record run.jsonl --junit junit.xml").0, Some(1));
     assert!(folder.read("junit.xml").contains("| two leaders") && folder.read("run.jsonl").contains("| two leaders"));
