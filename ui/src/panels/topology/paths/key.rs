@@ -84,9 +84,14 @@ fn unreached(ctx: &RenderContext<'_>, rings: &Rings) -> Option<legend::Entry> {
     (count > 0).then(|| (ctx.glyphs.starting, ctx.theme.label, format!("{} not reached", format::exact(count as u64))))
 }
 
-/// `◆ miner  a ring is a hop: 1 2 3`, as far as it fits.
+/// `■ miner  a ring is a hop: 1 2 3`, as far as it fits.
 fn draw_hops(ctx: &mut RenderContext<'_>, row: Rect, rings: &Rings) {
-    let (theme, symbol) = (ctx.theme, ctx.glyphs.message);
+    const RING: &str = "  a ring is a hop";
+    const HOPS: &str = "  hops:";
+
+    let theme = ctx.theme;
+    let symbol = ctx.glyphs.message;
+    let is_poster = ctx.poster.is_some();
     let is_block = ctx.ui.spread.latest().is_some_and(|relay| relay.kind == RelayKind::Block);
     let origin = if is_block { "miner" } else { "origin" };
     let steps = steps(ctx, rings.depth);
@@ -97,9 +102,19 @@ fn draw_hops(ctx: &mut RenderContext<'_>, row: Rect, rings: &Rings) {
         return;
     }
     writer.skip(1).put(symbol, theme.title).skip(1).put(origin, theme.label);
-    let labels = ["  a ring is a hop:", "  hops:"];
-    let Some(label) = labels.into_iter().find(|label| label.len() + numbers <= writer.room()) else { return };
-    writer.put(label, theme.label);
+
+    let room = writer.room();
+    if RING.len() + numbers < room {
+        writer.put(RING, theme.label).put(":", theme.label);
+    } else if is_poster && RING.len() <= room {
+        // An audience needs the idea more than the numbers.
+        writer.put(RING, theme.label);
+        return;
+    } else if HOPS.len() + numbers <= room {
+        writer.put(HOPS, theme.label);
+    } else {
+        return;
+    }
     for (text, style) in &steps {
         writer.skip(1).put(text, *style);
     }
