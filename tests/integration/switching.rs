@@ -88,6 +88,11 @@ fn switching_leaves_no_threads_sockets_or_memory_behind() {
     /// Half of what the buffers of the twelve screens take.
     const MAX_GROWTH_KB: u64 = 17_000;
 
+    if !std::path::Path::new("/proc/self").exists() {
+        println!("skipped part: only /proc lists what a process holds");
+        return;
+    }
+
     let mut command = portable_pty::CommandBuilder::new(crate::common::terminal::PROGRAM);
     command.args(["cluster", "handshake"]);
     command.env("XDG_CONFIG_HOME", "/nonexistent");
