@@ -3,6 +3,7 @@
 use crate::common::background::{output_of, program, run_in, start_in};
 use crate::common::lab::{self, error_of, json_of, up};
 use crate::common::run;
+use rumormill_node::store::DataDirectory;
 use std::fs;
 use std::net::TcpListener;
 
@@ -93,7 +94,8 @@ fn hints_name_a_command_that_exists() {
     let installed = std::path::Path::new(env!("CARGO_BIN_EXE_rumormill")).parent().unwrap();
     for (line, hint) in [("start", " node 8080`"), ("status", " node`"), ("lesson", " lesson 0`")] {
         let text = hint_of(line, home);
-        assert!(text.contains("`cargo run ") && text.contains(&format!("--{hint}")), "{text}");
+        assert!(text.contains("`cargo run "), "{text}");
+        assert!(text.contains(&format!("--{hint}")), "{text}");
         assert!(hint_of(line, installed).contains(&format!("`rumormill{hint}")));
     }
 }
@@ -104,7 +106,19 @@ fn preset_without_a_title_is_named_after_its_file() {
     let home = home.path();
     fs::write(home.join("first.toml"), "seed = 1\nengine = 'simulation'\nnodes.count = 2\ntopology.kind = 'line'\n").unwrap();
     let output = output_of(home, "cluster first.toml --duration 1s");
-    assert!(output.contains("first with 2 nodes ran for 1s") && !output.contains("first: \n"), "{output}");
+    assert!(output.contains("first with 2 nodes ran for 1s"), "{output}");
+    assert!(!output.contains("first: \n"), "{output}");
+}
+
+#[test]
+fn second_node_on_a_port_is_told_to_choose_another_port() {
+    let home = lab::home();
+    let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+    let port = listener.local_addr().unwrap().port();
+    let _lock = DataDirectory::open(&home.path().join(format!("rumormill/lab/{port}"))).unwrap();
+
+    let errors = error_of(home.path(), &format!("node {port} --headless"), 1);
+    assert!(errors.contains("Stop it, or choose another port"), "{errors}");
 }
 
 #[test]

@@ -3,7 +3,7 @@
 use super::failures::{LOG, PartFailures};
 use super::guest_directory::{self, Claim};
 use super::plan::{Location, StartPlan};
-use crate::config::data_directories;
+use crate::config::{NetworkName, data_directories};
 use crate::error::CliError;
 use crate::output::write_stderr;
 use crate::session::cluster_directory::check_room_for_node;
@@ -15,7 +15,7 @@ use rumormill_node::chain::{KeyPair, NodeId};
 use rumormill_node::net::limits::{PENDING_DIALS, PENDING_INBOUND};
 use rumormill_node::net::open_files;
 use rumormill_node::proto::{Config, EventSink};
-use rumormill_node::store::{DataDirectory, identity};
+use rumormill_node::store::{DataDirectory, StoreError, identity};
 use rumormill_node::util::lock;
 use rumormill_scenario::state::model::LogLevel;
 use rumormill_scenario::state::{Names, RunEvent, RunInfo, diagnosis, tee};
@@ -120,7 +120,7 @@ impl Home {
                 check_room_for_node(path)?;
                 DataDirectory::open(path)?
             }
-            Location::Default { network, port } => DataDirectory::open_first(&data_directories(network.as_ref(), *port)?)?,
+            Location::Default { network, port } => open_default(network.as_ref(), *port)?,
         };
         Self::in_directory(directory)
     }
@@ -132,6 +132,18 @@ impl Home {
 
     pub(super) fn path(&self) -> Option<&Path> {
         self.directory.as_ref().map(DataDirectory::path)
+    }
+}
+
+fn open_default(network: Option<&NetworkName>, port: u16) -> Result<DataDirectory, CliError> {
+    match DataDirectory::open_first(&data_directories(network, port)?) {
+        // The node that has this directory has the port too, so another directory alone wouldn't help.
+        Err(StoreError::Locked { path, pid }) if port != 0 => {
+            let holder = pid.map(|pid| format!(" (pid {pid})")).unwrap_or_default();
+            let path = path.display();
+            Err(CliError::Runtime(format!("{path} is in use by another process{holder}. Stop it, or choose another port")))
+        }
+        result => Ok(result?),
     }
 }
 
