@@ -181,10 +181,8 @@ pub(crate) fn side_by_side(columns: &[Column]) -> String {
     // Runs without blocks have nothing to say about them.
     let is_chainless = [Figure::Blocks, Figure::LowestHeight].iter().all(is_zero);
     let shown: Vec<_> = Figure::VARIANTS.iter().copied().filter(|figure| !is_chainless || !is_zero(figure)).collect();
-    format_rows(
-        columns,
-        [properties(columns), protocol_values(columns), protocol_figures(columns), figures(columns, &shown)].concat(),
-    )
+    let rows = [properties(columns), protocol_values(columns), protocol_figures(columns), figures(columns, &shown)];
+    format_rows(columns, rows.concat())
 }
 
 /// Only some figures of the runs.
@@ -238,7 +236,7 @@ fn figures(columns: &[Column], shown: &[Figure]) -> Vec<Row> {
     let (mut rows, mut heading) = (Vec::new(), None);
     for &figure in Figure::VARIANTS {
         let (title, format) = style(figure);
-        let own = figure_row(columns, (title, format), &|run| measured(run, figure)).filter(|_| shown.contains(&figure));
+        let own = figure_row(columns, (title, format), &|run| run.measured(figure)).filter(|_| shown.contains(&figure));
         if !is_detail(figure) {
             heading = own.is_none().then(|| row(title, columns.iter().map(|_| String::new())));
         }
@@ -248,14 +246,6 @@ fn figures(columns: &[Column], shown: &[Figure]) -> Vec<Row> {
         }
     }
     rows
-}
-
-/// Only a protocol knows which of its messages are repeats, so a run whose protocol doesn't say can't have had none.
-fn measured(run: &FullReport, figure: Figure) -> Option<f64> {
-    let value = run.figures.get(figure)?;
-    let hides_duplicates = run.protocol.is_some_and(|protocol| protocol.duplicates.is_none());
-    let is_unknown = figure == Figure::Duplicates && value == 0.0 && hides_duplicates;
-    (!is_unknown).then_some(value)
 }
 
 /// The protocols' own traffic, and how their published messages and rumors spread.

@@ -6,6 +6,7 @@ use super::results::{Results, foreign_file};
 use crate::error::CliError;
 use crate::output::align;
 use rumormill_scenario::measure::Sample;
+use rumormill_scenario::report::ProtocolFigures;
 use rumormill_scenario::state::model::Verdict;
 
 /// Longest table, in rows.
@@ -147,7 +148,7 @@ pub(super) fn read(study: &Study, results: &mut Results) -> Result<Summary, CliE
         let mut values = Vec::with_capacity(positions.len());
         for (name, position) in study.figures.iter().zip(&positions) {
             values.push(match position {
-                Some(position) if name == "duplicates" && row[*position] == "0" && hides_duplicates(study, row) => f64::NAN,
+                Some(_) if name == "duplicates" && hides_duplicates(study, row) => f64::NAN,
                 Some(position) => read_figure(name, &row[*position])?,
                 None if name == FAILURE_RATE => f64::from(has_failed),
                 None => f64::NAN,
@@ -159,9 +160,15 @@ pub(super) fn read(study: &Study, results: &mut Results) -> Result<Summary, CliE
     Ok(Summary { groups, version: version.unwrap_or_else(|| THIS_VERSION.to_owned()), is_done, others, failures })
 }
 
-/// Whether a run's protocol has sent messages without saying which of them were repeats.
+/// Whether the run of a row has a protocol that [hides its duplicates](ProtocolFigures::hides_duplicates).
 fn hides_duplicates(study: &Study, row: &[String]) -> bool {
-    !content(study.cell(row, "protocol_messages")).is_empty() && content(study.cell(row, "protocol_duplicates")).is_empty()
+    if content(study.cell(row, "protocol_messages")).is_empty() {
+        return false;
+    }
+
+    let mut protocol = ProtocolFigures::default();
+    protocol.duplicates = study.cell(row, "protocol_duplicates").parse::<f64>().ok().map(|count| count as u64);
+    study.cell(row, "duplicates").parse().is_ok_and(|count| protocol.hides_duplicates(count))
 }
 
 /// R saves an empty cell as `NA`.

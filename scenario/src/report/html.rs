@@ -2,6 +2,7 @@
 
 use super::{FullReport, RunReport};
 use crate::measure::student_t;
+use crate::preset::Figure;
 use serde::Serialize;
 use serde_json::{Value, json};
 
@@ -24,7 +25,15 @@ pub fn to_html(runs: &[(String, &RunReport)]) -> String {
 
 /// The same with the figures of protocols.
 pub fn full_html(runs: &[(String, &FullReport)]) -> String {
-    html_page(runs)
+    let mut shown = Vec::new();
+    for (name, report) in runs {
+        let mut fields = json!(report);
+        if report.measured(Figure::Duplicates).is_none() {
+            fields["figures"]["duplicates"] = Value::Null;
+        }
+        shown.push((name.clone(), fields));
+    }
+    html_page(&shown)
 }
 
 pub(crate) fn html_page(runs: &[(String, impl Serialize)]) -> String {

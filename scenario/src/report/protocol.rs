@@ -2,6 +2,7 @@
 
 use super::{Report, RunReport};
 use crate::measure::{RunFacts, is_of_protocol};
+use crate::preset::Figure;
 use serde::{Deserialize, Serialize};
 use std::ops::Deref;
 
@@ -38,6 +39,15 @@ impl Report<'_> {
     }
 }
 
+impl FullReport {
+    /// A figure as tables and pages show it, which is `None` if the run hasn't measured it.
+    pub fn measured(&self, figure: Figure) -> Option<f64> {
+        let value = self.figures.get(figure)?;
+        let is_unknown = figure == Figure::Duplicates && self.protocol.is_some_and(|protocol| protocol.hides_duplicates(value));
+        (!is_unknown).then_some(value)
+    }
+}
+
 impl From<RunReport> for FullReport {
     fn from(run: RunReport) -> Self {
         Self { run, protocol: None }
@@ -53,6 +63,12 @@ impl Deref for FullReport {
 }
 
 impl ProtocolFigures {
+    /// Whether a run's count of duplicates means nothing. Only a protocol knows which of its messages are repeats, so a count of 0
+    /// is unknown unless it has reported them.
+    pub fn hides_duplicates(&self, count: f64) -> bool {
+        self.duplicates.is_none() && count == 0.0
+    }
+
     pub(super) fn of(facts: &RunFacts) -> Option<Self> {
         let mut figures = Self::default();
         for (kind, totals) in &facts.messages {

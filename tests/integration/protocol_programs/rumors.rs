@@ -34,13 +34,16 @@ fn comparison_shows_unreported_duplicates_as_unknown() {
     assert_eq!(folder.cluster("--report told.json").0, Some(0));
     assert_eq!(folder.cluster("--report quiet.json --set params.quiet=true").0, Some(0));
 
-    let (_, table, _) = folder.run("compare told.json quiet.json");
+    let (_, table, _) = folder.run("compare told.json quiet.json --html page.html");
     let rows: Vec<_> = table.lines().map(|row| row.split_whitespace().collect::<Vec<_>>().join(" ")).collect();
     for row in ["protocol messages 4 4 +0%", "coverage 100.0% --"] {
         assert!(rows.iter().any(|found| found == row), "{row}:\n{table}");
     }
     let duplicates: Vec<_> = rows.iter().filter(|row| row.starts_with("duplicates")).collect();
     assert_eq!(duplicates, ["duplicates 2 --"; 2], "{table}");
+
+    let page = folder.read("page.html");
+    assert_eq!(page.matches(r#""duplicates":null"#).count(), 2, "the quiet run's own, and its protocol's");
 }
 
 #[test]
