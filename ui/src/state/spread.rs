@@ -1,5 +1,5 @@
-//! The spread of a block over the network, in slow motion. A published message, a rumor or what the user has sent can take the
-//! block's place. Everything in it follows from the arrivals that the nodes reported.
+//! The spread of an item over the network, in slow motion: a block, a published message, a rumor, or what the user has sent.
+//! Everything in it follows from the arrivals that the nodes reported.
 
 use super::deeds::is_same;
 use rumormill_scenario::state::model::{Clock, Hop, Node, Relay, RelayKind, Snapshot};
@@ -10,7 +10,7 @@ use std::time::Duration;
 /// Ends the title of an animation that takes longer than what it shows.
 pub(crate) const SLOW_MOTION: &str = "in slow motion";
 
-/// How long the spread of a block takes on the screen.
+/// How long the spread of an item takes on the screen.
 const LENGTH: Duration = Duration::from_millis(1_500);
 /// The same for what the user has sent, who first has to look over to the map.
 const YOUR_LENGTH: Duration = Duration::from_secs(3);
@@ -21,33 +21,33 @@ const PAUSE: Duration = Duration::from_millis(500);
 
 #[derive(Debug, Default)]
 pub(crate) struct Spread {
-    /// The block, while its spread is shown.
-    block: Option<Arc<Relay>>,
-    /// When each node got the block, since the first one did, and over how many hops.
+    /// The item, while its spread is shown.
+    moving: Option<Arc<Relay>>,
+    /// When each node got the item, since the first one did, and over how many hops.
     arrivals: BTreeMap<u32, (Duration, u8)>,
     /// Time on the screen.
     shown: Duration,
-    /// The last block that was shown, or skipped.
+    /// The last item that was shown, or skipped.
     last: Option<Arc<Relay>>,
     /// The last thing of the user's that was shown, or skipped.
     yours: Option<Arc<Relay>>,
 }
 
 impl Spread {
-    /// Lets time pass on the screen. Shows the newest block next, and skips those that are older. Returns whether the picture changes.
+    /// Lets time pass on the screen. Shows the newest item next, and skips those that are older. Returns whether the picture changes.
     pub(crate) fn advance(&mut self, snapshot: &Snapshot, by: Duration) -> bool {
         self.catch_up_with_note(snapshot);
 
         let is_yours = self.is_yours();
         let length = self.length();
-        if let Some(block) = &mut self.block {
+        if let Some(item) = &mut self.moving {
             self.shown += by;
             // It may still be spreading.
-            if let Some(newer) = snapshot.relays.iter().find(|relay| relay.key == block.key && relay.kind == block.kind) {
-                block.clone_from(newer);
+            if let Some(newer) = snapshot.relays.iter().find(|relay| relay.key == item.key && relay.kind == item.kind) {
+                item.clone_from(newer);
             }
-            self.arrivals = arrivals(block);
-            let is_awaited = is_yours && block.seen.0 < block.seen.1 && self.shown < YOUR_WAIT;
+            self.arrivals = arrivals(item);
+            let is_awaited = is_yours && item.seen.0 < item.seen.1 && self.shown < YOUR_WAIT;
             if self.shown < length + PAUSE || is_awaited {
                 return true;
             }
@@ -55,7 +55,7 @@ impl Spread {
             if is_yours {
                 self.skip(snapshot);
             } else {
-                self.last = self.block.take();
+                self.last = self.moving.take();
             }
             return true;
         }
@@ -63,7 +63,7 @@ impl Spread {
         let is_new = self.last.as_ref().is_none_or(|last| last.key != newest.key);
         if is_new && newest.is_timed() {
             self.shown = Duration::ZERO;
-            self.block = Some(Arc::clone(newest));
+            self.moving = Some(Arc::clone(newest));
             self.arrivals = arrivals(newest);
             return true;
         }
@@ -76,14 +76,14 @@ impl Spread {
         has_changed
     }
 
-    /// Shows the last picture of a block.
-    fn rest_on(&mut self, block: &Arc<Relay>) {
-        self.block = None;
-        self.last = Some(Arc::clone(block));
-        self.arrivals = arrivals(block);
+    /// Shows the last picture of an item.
+    fn rest_on(&mut self, item: &Arc<Relay>) {
+        self.moving = None;
+        self.last = Some(Arc::clone(item));
+        self.arrivals = arrivals(item);
     }
 
-    /// Interrupts any block for the latest thing that the user has sent, once that has left its node.
+    /// Interrupts any item for the latest thing that the user has sent, once that has left its node.
     pub(super) fn prefer(&mut self, yours: Option<&Arc<Relay>>) {
         let Some(relay) = yours.filter(|relay| has_paths(relay) && relay.is_timed()) else { return };
         if self.yours.as_ref().is_some_and(|known| is_same(known, relay) || known.at > relay.at) {
@@ -91,14 +91,14 @@ impl Spread {
         }
 
         self.yours = Some(Arc::clone(relay));
-        self.block = Some(Arc::clone(relay));
+        self.moving = Some(Arc::clone(relay));
         self.arrivals = arrivals(relay);
         self.shown = Duration::ZERO;
     }
 
     /// Whether it shows what the user has sent.
     pub(crate) fn is_yours(&self) -> bool {
-        self.block.as_ref().zip(self.yours.as_ref()).is_some_and(|(shown, yours)| is_same(shown, yours))
+        self.moving.as_ref().zip(self.yours.as_ref()).is_some_and(|(shown, yours)| is_same(shown, yours))
     }
 
     fn length(&self) -> Duration {
@@ -107,7 +107,7 @@ impl Spread {
 
     /// `block`, `your message`
     pub(crate) fn subject(&self) -> &'static str {
-        match self.block.as_ref().map(|shown| shown.kind) {
+        match self.moving.as_ref().map(|shown| shown.kind) {
             Some(RelayKind::Message) if !self.is_yours() => "message",
             _ if !self.is_yours() => "block",
             Some(RelayKind::Block) => "your block",
@@ -116,12 +116,12 @@ impl Spread {
         }
     }
 
-    /// A note is about its own moment, which the replay of an earlier block would contradict. Such a block jumps to its last picture.
+    /// A note is about its own moment, which the replay of an earlier item would contradict, so that jumps to its last picture.
     pub(crate) fn catch_up_with_note(&mut self, snapshot: &Snapshot) {
         let Some((told, _)) = snapshot.note() else { return };
         // The run stops a little after the note.
         let told = if snapshot.waits_for_reader() { snapshot.clock.elapsed } else { told };
-        self.block.take_if(|block| block.at <= told);
+        self.moving.take_if(|item| item.at <= told);
 
         let Some(newest) = snapshot.relays.iter().find(has_spread) else { return };
         let is_known = self.last.as_ref().is_some_and(|last| Arc::ptr_eq(last, newest)) && !self.arrivals.is_empty();
@@ -130,7 +130,7 @@ impl Spread {
         }
     }
 
-    /// Ends the spread, and skips all blocks so far, because they are no longer the present.
+    /// Ends the spread, and skips all items so far, because they are no longer the present.
     pub(crate) fn skip(&mut self, snapshot: &Snapshot) {
         *self = Self { yours: self.yours.take(), ..Self::default() };
         if let Some(newest) = snapshot.relays.iter().find(has_spread) {
@@ -138,66 +138,66 @@ impl Spread {
         }
     }
 
-    /// The block or message that [`Self::hops`] is about.
+    /// The item that [`Self::hops`] is about.
     pub(crate) fn latest(&self) -> Option<&Relay> {
-        self.block.as_deref().or(self.last.as_deref()).filter(|_| !self.arrivals.is_empty())
+        self.moving.as_deref().or(self.last.as_deref()).filter(|_| !self.arrivals.is_empty())
     }
 
     pub(crate) fn is_running(&self) -> bool {
-        self.block.is_some()
+        self.moving.is_some()
     }
 
     /// The time since the first arrival that the picture shows.
-    fn now(&self, block: &Relay) -> Duration {
-        block.took.mul_f64((self.shown.as_secs_f64() / self.length().as_secs_f64()).min(1.0))
+    fn now(&self, item: &Relay) -> Duration {
+        item.took.mul_f64((self.shown.as_secs_f64() / self.length().as_secs_f64()).min(1.0))
     }
 
-    /// Whether a node has the block already; `None` if no spread is shown, or it does not get the block, as in another partition.
+    /// Whether a node has the item already; `None` if no spread is shown, or it does not get the item, as in another partition.
     pub(crate) fn has_arrived(&self, node: u32) -> Option<bool> {
-        let block = self.block.as_ref()?;
-        self.arrivals.get(&node).map(|(after, _)| *after <= self.now(block))
+        let item = self.moving.as_ref()?;
+        self.arrivals.get(&node).map(|(after, _)| *after <= self.now(item))
     }
 
-    /// Whether a node is below the block and has not got it: the run is paused before that, or the node is cut off.
+    /// Whether a node lacks the item: the run is paused before that, or the node is cut off.
     pub(crate) fn is_unreached(&self, node: &Node) -> bool {
-        let may_lack = self.block.as_ref().is_some_and(|block| block.height.is_none_or(|height| node.height < height));
+        let may_lack = self.moving.as_ref().is_some_and(|item| item.height.is_none_or(|height| node.height < height));
         (may_lack || self.is_yours()) && !self.arrivals.contains_key(&node.index)
     }
 
-    /// The hops from the miner to a node that has the block already. They stay until the next block spreads.
+    /// The hops from the origin to a node that has the item already. They stay until the next one spreads.
     pub(crate) fn hops(&self, node: u32) -> Option<u8> {
         self.arrivals.get(&node).filter(|_| self.has_arrived(node) != Some(false)).map(|(_, hops)| *hops)
     }
 
     /// The copies on their way: sender, receiver, and the share of the way.
     pub(crate) fn in_transit(&self) -> Vec<(u32, u32, f64)> {
-        let Some(block) = &self.block else { return Vec::new() };
-        let now = self.now(block);
+        let Some(item) = &self.moving else { return Vec::new() };
+        let now = self.now(item);
         let copy = |hop: &Hop| {
             let from = hop.from?;
-            // A node relays a block as soon as it has it.
+            // A node relays an item as soon as it has it.
             let (sent, _) = *self.arrivals.get(&from)?;
             let way = hop.after.saturating_sub(sent).as_secs_f64();
             (sent <= now && now < hop.after).then(|| (from, hop.node, (now - sent).as_secs_f64() / way))
         };
-        block.hops.iter().filter_map(copy).collect()
+        item.hops.iter().filter_map(copy).collect()
     }
 
     /// What [`Self::latest`] is called: `block 41`
     pub(crate) fn name(&self) -> Option<String> {
-        let block = self.latest()?;
-        let height = block.height.map(|height| format!(" {height}")).unwrap_or_default();
-        Some(match block.kind {
-            RelayKind::Message if !self.is_yours() => block.note.clone(),
+        let item = self.latest()?;
+        let height = item.height.map(|height| format!(" {height}")).unwrap_or_default();
+        Some(match item.kind {
+            RelayKind::Message if !self.is_yours() => item.note.clone(),
             _ => format!("{}{height}", self.subject()),
         })
     }
 
     /// `block 41 in slow motion`
     pub(crate) fn title(&self, clock: &Clock) -> Option<String> {
-        let block = self.block.as_ref()?;
+        let item = self.moving.as_ref()?;
         let speed = f64::from(clock.measured_percent.unwrap_or(clock.speed_percent)) / 100.0;
-        let slower = self.length().as_secs_f64() / block.took.as_secs_f64() * speed;
+        let slower = self.length().as_secs_f64() / item.took.as_secs_f64() * speed;
         let subject = self.name()?;
         Some(if slower >= 2.0 { format!("{subject} {SLOW_MOTION}") } else { subject })
     }
@@ -212,10 +212,10 @@ fn has_paths(relay: &Relay) -> bool {
     relay.hops.len() > 1 && !relay.has_unknown_start && relay.hops.len() == relay.seen.0 as usize
 }
 
-fn arrivals(block: &Relay) -> BTreeMap<u32, (Duration, u8)> {
+fn arrivals(item: &Relay) -> BTreeMap<u32, (Duration, u8)> {
     let mut arrivals: BTreeMap<u32, (Duration, u8)> = BTreeMap::new();
-    // A sender has the block before its receivers.
-    for hop in &block.hops {
+    // A sender has the item before its receivers.
+    for hop in &item.hops {
         let hops = hop.from.and_then(|from| arrivals.get(&from)).map_or(0, |(_, hops)| hops.saturating_add(1));
         arrivals.insert(hop.node, (hop.after, hops));
     }
@@ -360,8 +360,8 @@ mod tests {
     fn newer_block_follows_the_current_one() {
         let mut spread = Spread::default();
         spread.advance(&snapshot("a"), Duration::ZERO);
-        assert!(spread.advance(&snapshot("b"), LENGTH) && spread.block.as_ref().unwrap().id == "a");
+        assert!(spread.advance(&snapshot("b"), LENGTH) && spread.moving.as_ref().unwrap().id == "a");
         spread.advance(&snapshot("b"), PAUSE);
-        assert!(spread.advance(&snapshot("b"), Duration::ZERO) && spread.block.as_ref().unwrap().id == "b");
+        assert!(spread.advance(&snapshot("b"), Duration::ZERO) && spread.moving.as_ref().unwrap().id == "b");
     }
 }
