@@ -35,7 +35,8 @@ fn short_help_fits_on_a_screen_and_begins_with_examples() {
     let commands = [("node", "--max-inbound"), ("cluster", "--fail-fast"), ("watch", "--topology")];
     for (command, rare) in commands.into_iter().filter(|(command, _)| *command != "watch" || cfg!(feature = "rpc")) {
         let short = help(command, "-h");
-        assert!(short.lines().count() < 24 && short.lines().all(|line| line.len() <= 80), "{short}");
+        assert!(short.lines().count() < 24, "{short}");
+        assert!(short.lines().all(|line| line.len() <= 80), "{short}");
         assert!(short.find("Examples").unwrap() < short.find("Arguments").unwrap(), "{short}");
         assert!(help(command, "--help").contains(rare));
     }

@@ -24,14 +24,12 @@ pub fn to_csv(rows: &[impl Serialize]) -> String {
         }
     }
     sort_columns(&mut columns);
-    let line = |row: &Vec<(String, String)>| {
-        csv_line(
-            columns
-                .iter()
-                .map(|column| row.iter().find(|(name, _)| name == column).map_or(absent_cell(column), |(_, cell)| cell)),
-        )
-    };
+    let line = |row: &Vec<(String, String)>| csv_line(columns.iter().map(|column| cell_of(row, column)));
     std::iter::once(csv_line(&columns)).chain(rows.iter().map(line)).collect()
+}
+
+fn cell_of<'a>(row: &'a [(String, String)], column: &str) -> &'a str {
+    row.iter().find(|(name, _)| name == column).map_or(absent_cell(column), |(_, cell)| cell)
 }
 
 /// The names and cells of a report, or of a part of one. A nested value has the names of both: `blocks_p95_us`.

@@ -45,8 +45,9 @@ fn presets_show_their_point() {
         for size in [PROJECTOR, DESKTOP] {
             println!("{}", presenter.drawing(size));
             let screen = presenter.screen(size);
-            missing
-                .extend(words.iter().filter(|word| !screen.contains(**word)).map(|word| format!("{name} at {size:?}: {word}")));
+            for word in words.iter().filter(|word| !screen.contains(**word)) {
+                missing.push(format!("{name} at {size:?}: {word}"));
+            }
         }
     }
     assert_eq!(missing, [""; 0]);

@@ -68,8 +68,10 @@ impl Topology {
             Picture::Groups(boxes) => groups::draw(ctx, area, &boxes, colors.as_ref()),
             Picture::Graph(lines) => graph::draw(ctx, area, lines, metric, colors.as_ref()),
             Picture::Matrix | Picture::Paths => {
-                let note =
-                    if metric == Metric::Off { note(ctx, area, colors.as_ref()) } else { "too many links to label".to_owned() };
+                let note = match metric {
+                    Metric::Off => note(ctx, area, colors.as_ref()),
+                    _ => "too many links to label".to_owned(),
+                };
                 paths::draw(ctx, area, &note, colors.as_ref());
             }
         }

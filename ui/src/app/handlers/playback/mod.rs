@@ -40,8 +40,9 @@ pub(crate) struct Playback {
     requests: Requests,
     /// The slide from which the presenter has gone on, and how, until the next one is there.
     leaving: Option<(u32, Approach)>,
-    /// The latest slide, and for how long it has been there.
-    arrived: (u32, Duration),
+    latest_slide: u32,
+    /// For how long that has been there.
+    slide_age: Duration,
 }
 
 impl Playback {
@@ -52,8 +53,9 @@ impl Playback {
     /// Keeps the latest snapshot. Returns the one to show now, unless the screen stands still.
     pub(crate) fn receive(&mut self, latest: RunSnapshot) -> Option<RunSnapshot> {
         self.leaving.take_if(|(slide, _)| *slide != latest.slide);
-        if self.arrived.0 != latest.slide {
-            self.arrived = (latest.slide, Duration::ZERO);
+        if self.latest_slide != latest.slide {
+            self.latest_slide = latest.slide;
+            self.slide_age = Duration::ZERO;
         }
         self.slides.add(&latest);
         let due = self.moments.add(latest);
@@ -68,13 +70,12 @@ impl Playback {
     }
 
     pub(crate) const fn pass_time(&mut self, by: Duration) {
-        self.arrived.1 = self.arrived.1.saturating_add(by);
+        self.slide_age = self.slide_age.saturating_add(by);
     }
 
     /// Whether the slide on the screen has only just arrived.
     pub(crate) fn has_unread_slide(&self) -> bool {
-        let (slide, age) = self.arrived;
-        slide > 0 && age < REACTION_TIME && !self.slides.is_in_past()
+        self.latest_slide > 0 && self.slide_age < REACTION_TIME && !self.slides.is_in_past()
     }
 
     /// Counts a snapshot that is shown.

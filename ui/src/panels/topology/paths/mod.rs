@@ -83,7 +83,8 @@ pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, note: &str, colors: 
 
 impl<'a> Mark<'a> {
     fn new(ctx: &RenderContext<'_>, node: &'a Node, dot: Dot, rings: Option<&Rings>, colors: Option<&Colors<'_>>) -> Self {
-        let (theme, glyphs) = (ctx.theme, ctx.glyphs);
+        let theme = ctx.theme;
+        let glyphs = ctx.glyphs;
         let condition = ctx.condition(node);
         let hops = rings.and_then(|rings| rings.hops(node.index));
         let has_it = hops.is_some() && ctx.ui.spread.has_arrived(node.index) != Some(false);

@@ -3,14 +3,12 @@
 use crate::widgets::dots::Dots;
 use rumormill_node::small_map::SmallMap;
 use rumormill_scenario::state::model::{Hop, Node};
-use std::f64::consts::TAU;
+use std::f64::consts::{GOLDEN_RATIO, TAU};
 
 /// A ring with this many nodes is drawn as a band, so that they stay apart.
 const CROWDED: usize = 60;
 /// The width of such a band, as a share of the mean distance between two rings.
 const BAND: f64 = 0.5;
-/// The fractional parts of its multiples are spread evenly, however many there are.
-const GOLDEN_RATIO: f64 = 1.618_033_988_749_895;
 
 pub(super) type Dot = (i32, i32);
 
@@ -84,6 +82,7 @@ impl Rings {
         let mut dots = SmallMap::new();
         for (node, Place { ring, turn }) in self.places.iter() {
             let is_band = self.sizes[*ring] >= CROWDED;
+            // The fractional parts of the golden ratio's multiples are spread evenly, however many there are.
             let inset = if is_band { (f64::from(*node) * GOLDEN_RATIO).fract() * band } else { 0.0 };
             dots.insert(*node, disk.dot(radii[*ring] - inset, *turn));
         }
