@@ -37,7 +37,7 @@ class Plumtree(Protocol):
 
     def on_message(self, peer: str, kind: str, data: Any) -> None:
         if kind == "rumor":
-            self.on_rumor(peer, data["number"], data["text"])
+            self.receive_rumor(peer, data["number"], data["text"])
         elif kind == "announce" and data not in self.texts:
             if data not in self.announcers:
                 self.set_timer(PATIENCE, "missing", data)
@@ -48,7 +48,7 @@ class Plumtree(Protocol):
             self.pruned.discard(peer)
             self.send(peer, "rumor", {"number": data, "text": self.texts[data]})
 
-    def on_rumor(self, peer: str, number: int, text: str) -> None:
+    def receive_rumor(self, peer: str, number: int, text: str) -> None:
         self.heard(number, peer)
         if number not in self.texts:
             self.pruned.discard(peer)

@@ -20,6 +20,7 @@ fn examples_meet_their_expectations() {
     for (name, program) in in_python.into_iter().chain([("broadcast", "node mine.js")]) {
         let (code, output, errors) = example(name).run(&format!("cluster mine.toml --protocol '{program}' --headless"));
         assert_eq!(code, Some(0), "{name} with {program}: {output}{errors}");
+        assert!(!format!("{output}{errors}").contains("no event calls"), "{name} warns about its own methods: {errors}");
     }
 }
 
