@@ -1,7 +1,8 @@
 //! `rumormill protocol new`: writes the files of a protocol that works, to change from there.
 
 use crate::error::CliError;
-use crate::output::write_stdout;
+use crate::output::{write_stderr, write_stdout};
+use clap::ValueEnum;
 use rumormill_scenario::values::shell;
 use std::fs::{self, File};
 use std::io::Write;
@@ -29,7 +30,7 @@ Examples:
   Start from a larger example:
     rumormill protocol new raft --from raft";
 
-#[derive(Clone, Copy, Debug, clap::ValueEnum)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub(super) enum Example {
     /// A small protocol to change
     Start,
@@ -106,5 +107,12 @@ pub(super) fn run(ProtocolCommand::New { name, from }: &ProtocolCommand) -> Resu
     }
     let python = if cfg!(windows) { "py" } else { "python3" };
     write_stdout(&format!("\nRun it with:\n  {} cluster {name}.toml --protocol \"{python} {name}.py\"\n", shell::program()));
+
+    let names_other_example = Example::from_str(name, false).is_ok_and(|named| named != *from);
+    if *from == Example::Start && names_other_example {
+        write_stderr(format_args!(
+            "\nnote: this is the small starter protocol. For the {name} example, run `rumormill protocol new my-{name} --from {name}`"
+        ));
+    }
     Ok(ExitCode::SUCCESS)
 }

@@ -175,6 +175,21 @@ fn program_runs_between_two_real_nodes() {
 }
 
 #[test]
+fn new_says_when_its_name_is_that_of_another_example() {
+    let folder = Folder::new("", "");
+    let (code, _, errors) = folder.run("protocol new plumtree");
+    assert_eq!(code, Some(0));
+
+    let advice = "protocol new my-plumtree --from plumtree";
+    assert!(errors.contains(advice), "{errors}");
+    assert_eq!(folder.run(advice).0, Some(0));
+
+    for line in ["protocol new raft --from raft", "protocol new start", "protocol new chat"] {
+        assert_eq!(folder.run(line).2, "", "{line}");
+    }
+}
+
+#[test]
 fn new_keeps_what_the_user_has_written() {
     let folder = Folder::new("", "");
     assert_eq!(folder.run("protocol new chat").0, Some(0));
