@@ -29,6 +29,7 @@ const GUESSES: &[(&str, &str, &str)] = &[
     ("node cluster", "--tls --ssl --quic --noise --plain", "choose a transport, as in `--transport tls`"),
     ("node", "--max-peers --maxpeers --max-connections", "use `--max-inbound` for the peers that dial this node, and `--max-outbound` for those that it dials"),
     ("node", "--difficulty --block-time", "the difficulty adapts to the miners' `--tries`. For another block time, run `rumormill cluster --set nodes.mining.block_time=1s`"),
+    ("node cluster sweep", "SCRIPT", "put a protocol's whole command in quotes, as in `--protocol \"python3 chat.py\"`"),
     ("node", "--host --bind --address --ip", "use `--listen 0.0.0.0` to accept connections from other machines"),
     ("node", "--mine true false on off", "a switch takes no value, and its opposite starts with `--no-`, as in `--no-mine`"),
     ("node", "--nodes --latency --loss --preset", "for that, run a cluster, as in `rumormill cluster --set nodes.count=5 --set links.latency=100ms`"),
@@ -156,6 +157,8 @@ fn shape(word: &str) -> &'static str {
         "KEY=VALUE"
     } else if word.ends_with(".toml") || BUILT_IN.iter().any(|(name, _)| *name == word) {
         "PRESET"
+    } else if word.ends_with(".py") || word.ends_with(".js") {
+        "SCRIPT"
     } else if word.chars().all(char::is_alphanumeric) {
         "WORD"
     } else {

@@ -31,6 +31,10 @@ fn wrong_guess_gets_the_right_command_and_no_other() {
         ("cluster 5", "`--set nodes.count=5`"),
         ("cluster hello --rpc 9000", "`--rpc=9000`"),
         ("cluster hello nodes.count=5", "put `--set` before"),
+        ("cluster hello --protocol python3 push.py", "in quotes"),
+        ("cluster --protocol python3 push.py", "in quotes"),
+        ("sweep hello --protocol node push.js", "in quotes"),
+        ("node 0 --protocol python3 push.py", "in quotes"),
         ("cluster --preset hello", "`rumormill cluster hello`"),
         ("cluster --dur 5s", "did you mean `--duration`?"),
         ("cluster stop", "`rumormill stop`"),
@@ -78,6 +82,35 @@ fn name_with_another_word_is_never_suggested() {
         assert!(!errors.contains("did you mean"), "{line}: {errors}");
     }
     assert!(error_of(home, "node --min-pers 5", 2).contains("did you mean `--min-peers`?"));
+}
+
+#[test]
+fn parameter_of_the_preset_is_suggested_instead_of_a_setting_with_its_name() {
+    let home = lab::home();
+    let home = home.path();
+    let preset =
+        "seed = 1\nengine = 'simulation'\nnodes.count = 2\ntopology.kind = 'line'\nparams = { fan_out = 3, seeds = 2 }\n";
+    fs::write(home.join("push.toml"), preset).unwrap();
+
+    for (line, meant) in [
+        ("sweep push.toml --vary fan_out=1,2", "params.fan_out"),
+        ("cluster push.toml --set fanout=1", "params.fan_out"),
+        ("cluster push.toml --set seeds=1", "params.seeds"),
+        ("cluster push.toml --set rely.fan_out=1", "relay.fan_out"),
+        ("cluster hello --set fan_out=1", "relay.fan_out"),
+    ] {
+        let errors = error_of(home, line, 2);
+        assert!(errors.contains(&format!("did you mean `{meant}`?")), "{line}: {errors}");
+    }
+}
+
+#[test]
+fn preset_file_is_suggested_for_its_name_without_the_ending() {
+    let home = lab::home();
+    fs::write(home.path().join("ring.toml"), "").unwrap();
+
+    let errors = error_of(home.path(), "cluster ring", 2);
+    assert!(errors.contains(r#"did you mean "ring.toml" or "ring-8"?"#), "{errors}");
 }
 
 #[test]

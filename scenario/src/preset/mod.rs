@@ -86,6 +86,12 @@ impl Preset {
         if meant.is_empty() {
             meant.extend(nearest(name, names));
         }
+
+        let file = format!("{name}.toml");
+        if Path::new(&file).is_file() {
+            meant.insert(0, &file);
+        }
+
         let meant: Vec<_> = meant.iter().map(|name| format!("{name:?}")).collect();
         let hint = if meant.is_empty() { String::new() } else { format!("did you mean {}? ", meant.join(" or ")) };
         Err(PresetError::NotFound(format!(

@@ -4,10 +4,12 @@
 //!
 //! 1. Parts are misspelled: `link.latncy` means `links.latency`.
 //! 2. Its tables are missing or wrong: `latency` and `relay.latency` mean `links.latency`.
+//!
+//! A bare name that the preset has among its `params` means that parameter, even if a setting has the same name.
 
 use super::sources::Sources;
 use crate::preset::format::place::Place;
-use crate::values::toml_errors::{Diagnostic, Report, nearest};
+use crate::values::toml_errors::{Diagnostic, MAX_CANDIDATES, Report, nearest};
 use rumormill_node::small_map::SmallMap;
 use std::cmp::Reverse;
 use std::sync::LazyLock;
@@ -15,10 +17,13 @@ use toml::de::{DeTable, DeValue};
 
 /// Replaces each mistake at an unknown key of a change, if it's clear which key was meant.
 pub(super) fn suggest_full_keys(sources: &Sources<'_>, mistakes: Report) -> Report {
+    let (file, _) = sources.parse_file();
+    let parameters = parameter_names(&file);
+
     let mut unknown = Vec::new();
     for change in sources.parse_changes() {
         if let Ok(table) = &change.content {
-            find_unknown(table, &Place::root(), &[], &mut unknown);
+            find_unknown(table, &Place::root(), &[], &parameters, &mut unknown);
         }
     }
     let by_position: SmallMap<usize, Diagnostic> = unknown.into_iter().map(|key| (key.span.start, key)).collect();
@@ -31,7 +36,7 @@ pub(super) fn suggest_full_keys(sources: &Sources<'_>, mistakes: Report) -> Repo
 }
 
 /// `path` has led to `table`, and to `place` in the schema.
-fn find_unknown(table: &DeTable<'_>, place: &Place, path: &[&str], found: &mut Vec<Diagnostic>) {
+fn find_unknown(table: &DeTable<'_>, place: &Place, path: &[&str], parameters: &[&str], found: &mut Vec<Diagnostic>) {
     for (key, value) in table {
         let mut path = path.to_vec();
         path.push(key.get_ref());
@@ -39,13 +44,16 @@ fn find_unknown(table: &DeTable<'_>, place: &Place, path: &[&str], found: &mut V
         let inner = place.step(key.get_ref());
         if inner.exists() {
             if let DeValue::Table(table) = value.get_ref() {
-                find_unknown(table, &inner, &path, found);
+                find_unknown(table, &inner, &path, parameters, found);
             }
             continue;
         }
 
         path.extend(rest_of_path(value.get_ref()));
-        let meant = respelled(&path).map_or_else(|| in_other_tables(&path), |key| vec![key]);
+        let meant = match as_parameter(&path, parameters).or_else(|| respelled(&path)) {
+            Some(key) => vec![key],
+            None => in_other_tables(&path),
+        };
         if !meant.is_empty() {
             let unknown = Diagnostic::new(key.span(), format!("unknown key `{}`", path.join(".")));
             found.push(unknown.label(format!("did you mean `{}`?", meant.join("` or `"))));
@@ -64,6 +72,17 @@ fn rest_of_path<'v>(mut value: &'v DeValue<'_>) -> Vec<&'v str> {
         value = inner.get_ref();
     }
     path
+}
+
+fn parameter_names<'t>(file: &'t DeTable<'_>) -> Vec<&'t str> {
+    let Some(parameters) = file.get("params").and_then(|value| value.get_ref().as_table()) else { return Vec::new() };
+    parameters.keys().take(MAX_CANDIDATES).map(|key| key.get_ref().as_ref()).collect()
+}
+
+fn as_parameter(path: &[&str], parameters: &[&str]) -> Option<String> {
+    let [written] = path else { return None };
+    let name = nearest(written, parameters.iter().copied())?;
+    Some(format!("params.{name}"))
 }
 
 /// The path with each unknown part replaced by the nearest key of its table.
