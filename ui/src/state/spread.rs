@@ -2,6 +2,7 @@
 //! Everything in it follows from the arrivals that the nodes reported.
 
 use super::deeds::is_same;
+use rumormill_scenario::state::limits::BLOCK_HOPS;
 use rumormill_scenario::state::model::{Clock, Hop, Node, Relay, RelayKind, Snapshot};
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -69,7 +70,7 @@ impl Spread {
         }
 
         // A rumor can take longer to spread than to show, and over links without latency there is nothing to animate.
-        let has_changed = is_new || self.arrivals.len() != newest.hops.len();
+        let has_changed = is_new || self.arrivals.len() + self.untraced() != newest.seen.0 as usize;
         if has_changed {
             self.rest_on(newest);
         }
@@ -143,6 +144,11 @@ impl Spread {
         self.moving.as_deref().or(self.last.as_deref()).filter(|_| !self.arrivals.is_empty())
     }
 
+    /// The number of nodes that got that item after its trace was full. Which nodes they are is unknown.
+    pub(crate) fn untraced(&self) -> usize {
+        self.latest().map_or(0, |item| (item.seen.0 as usize).saturating_sub(item.hops.len()))
+    }
+
     pub(crate) fn is_running(&self) -> bool {
         self.moving.is_some()
     }
@@ -160,6 +166,10 @@ impl Spread {
 
     /// Whether a node lacks the item: the run is paused before that, or the node is cut off.
     pub(crate) fn is_unreached(&self, node: &Node) -> bool {
+        if self.untraced() > 0 {
+            return false;
+        }
+
         let may_lack = self.moving.as_ref().is_some_and(|item| item.height.is_none_or(|height| node.height < height));
         (may_lack || self.is_yours()) && !self.arrivals.contains_key(&node.index)
     }
@@ -208,8 +218,9 @@ fn has_spread(relay: &&Arc<Relay>) -> bool {
 }
 
 fn has_paths(relay: &Relay) -> bool {
-    // In very large networks, not all arrivals are known.
-    relay.hops.len() > 1 && !relay.has_unknown_start && relay.hops.len() == relay.seen.0 as usize
+    // In very large networks, only the first arrivals are traced. Those of a payment are too few for a picture.
+    let has_enough = relay.hops.len() == BLOCK_HOPS.min(relay.seen.0 as usize);
+    relay.hops.len() > 1 && !relay.has_unknown_start && has_enough
 }
 
 fn arrivals(item: &Relay) -> BTreeMap<u32, (Duration, u8)> {
@@ -345,6 +356,26 @@ mod tests {
         relay.seen = (5, 5);
         assert!(spread.advance(&snapshot, LENGTH) && !spread.is_running());
         assert_eq!(spread.hops(4), Some(3));
+    }
+
+    #[test]
+    fn arrivals_beyond_a_full_trace_are_counted_and_leave_no_node_unreached() {
+        let traced = BLOCK_HOPS as u32;
+        let mut snapshot = rumor();
+        let relay = Arc::make_mut(&mut snapshot.relays[1]);
+        relay.hops.extend((4..traced).map(|node| hop(node, Some(0), 30)));
+        relay.seen = (traced + 1, traced + 2);
+
+        let mut spread = Spread::default();
+        spread.advance(&snapshot, Duration::ZERO);
+        assert_eq!(spread.untraced(), 1);
+        assert!(!spread.is_unreached(&Node { index: traced, ..Node::default() }));
+
+        spread.advance(&snapshot, LENGTH + PAUSE);
+        Arc::make_mut(&mut snapshot.relays[1]).seen.0 += 1;
+        spread.advance(&snapshot, LENGTH);
+        assert_eq!(spread.untraced(), 2);
+        assert!(!spread.advance(&snapshot, LENGTH), "the picture is at rest");
     }
 
     #[test]

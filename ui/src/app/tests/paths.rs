@@ -1,24 +1,27 @@
 //! Networks that are too large to draw, which show the paths of their latest block or rumor.
 
 use super::*;
+use rumormill_scenario::state::limits::BLOCK_HOPS;
 use rumormill_scenario::state::model::{Hop, Relay, RelayKind};
 
 /// The nodes that the rumor doesn't reach, apart from n2, which is down.
 const UNREACHED: u32 = 3;
 
-/// A rumor has spread from n0, and each node has told three others.
-fn app_after_rumor(count: u32) -> App {
+/// A rumor has spread from n0, and each node has told three others. Its slow motion is about to start.
+fn app_with_rumor(count: u32) -> App {
     let reached: Vec<u32> = (0..count - UNREACHED).filter(|node| *node != 2).collect();
     let mut hops = Vec::new();
     for (position, node) in reached.iter().enumerate() {
         let from = position.checked_sub(1).map(|before| reached[before / 3]);
         hops.push(Hop { node: *node, from, after: Duration::from_millis(position as u64) });
     }
+    hops.truncate(BLOCK_HOPS);
+
     let rumor = Relay {
         kind: RelayKind::Message,
         note: "push 7".to_owned(),
         key: Some(7),
-        seen: (hops.len() as u32, count - 1),
+        seen: (reached.len() as u32, count - 1),
         took: Duration::from_millis(hops.len() as u64),
         hops,
         ..Relay::default()
@@ -28,6 +31,11 @@ fn app_after_rumor(count: u32) -> App {
     snapshot.relays = vec![Arc::new(rumor)];
     let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, snapshot);
     app.animate(Duration::ZERO);
+    app
+}
+
+fn app_after_rumor(count: u32) -> App {
+    let mut app = app_with_rumor(count);
     app.animate(Duration::from_secs(5));
     app
 }
@@ -57,6 +65,27 @@ fn selected_node_and_those_in_trouble_can_be_found_among_a_thousand() {
     let column = line.chars().position(|symbol| symbol == '✗').unwrap();
     app.handle(&Input::Click { column: column as u16, row: row as u16 + 3 });
     assert_eq!(app.ui.node, 2, "{shown}");
+}
+
+#[test]
+fn legend_counts_the_nodes_that_the_slow_motion_has_yet_to_reach() {
+    let mut app = app_with_rumor(100);
+    press(&mut app, "t");
+
+    // That's all but the origin and the node that is down.
+    let shown = text(&drawn(&mut app, 160, 45));
+    assert!(shown.contains("◌ 98 not reached"), "{shown}");
+}
+
+#[test]
+fn nodes_beyond_the_traced_ones_are_not_called_unreached() {
+    let all_traced = BLOCK_HOPS as u32 + UNREACHED + 1;
+    for (count, legend) in [(all_traced, "◌ 3 not reached"), (all_traced + 1, "◌ 1 not traced, 3 not reached")] {
+        let mut app = app_after_rumor(count);
+        press(&mut app, "t");
+        let shown = text(&drawn(&mut app, 160, 45));
+        assert!(shown.contains(legend), "{shown}");
+    }
 }
 
 #[test]

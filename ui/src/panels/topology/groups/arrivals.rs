@@ -50,6 +50,7 @@ pub(super) fn draw_time(ctx: &mut RenderContext<'_>, group: &Group, block: &Rela
     let text = match hops.iter().map(|hop| hop.after).max() {
         _ if hops.iter().any(|hop| hop.from.is_none()) => "miner".to_owned(),
         Some(after) if hops.len() == group.members.len() => format::millis(after),
+        _ if ctx.ui.spread.untraced() > 0 => "unknown".to_owned(),
         _ => "not yet".to_owned(),
     };
     let text = format!(" {} {text} ", ctx.glyphs.message);

@@ -55,7 +55,7 @@ pub(super) fn draw(
         counts::draw(ctx, first, &named)
     } else {
         let mut entries = legend::states(ctx);
-        entries.extend(rings.and_then(|rings| unreached(ctx, rings)));
+        entries.extend(unreached(ctx));
         legend::draw_entries(ctx, first, &entries);
         layout::top(area, u16::from(area.height > 1 || !entries.is_empty())).1
     };
@@ -79,9 +79,20 @@ fn draw_groups(ctx: &mut RenderContext<'_>, area: Rect, groups: &[Group<'_>]) {
     }
 }
 
-fn unreached(ctx: &RenderContext<'_>, rings: &Rings) -> Option<legend::Entry> {
-    let count = ctx.snapshot.nodes.iter().filter(|node| node.is_running() && rings.hops(node.index).is_none()).count();
-    (count > 0).then(|| (ctx.glyphs.starting, ctx.theme.label, format!("{} not reached", format::exact(count as u64))))
+/// Counts the hollow nodes: `◌ 500 not traced, 3 not reached`.
+fn unreached(ctx: &RenderContext<'_>) -> Option<legend::Entry> {
+    let spread = &ctx.ui.spread;
+    spread.latest()?;
+    let hollow = ctx.snapshot.nodes.iter().filter(|node| node.is_running() && spread.hops(node.index).is_none()).count();
+    let untraced = spread.untraced().min(hollow);
+
+    let mut parts = Vec::new();
+    for (count, words) in [(untraced, "not traced"), (hollow - untraced, "not reached")] {
+        if count > 0 {
+            parts.push(format!("{} {words}", format::exact(count as u64)));
+        }
+    }
+    (hollow > 0).then(|| (ctx.glyphs.starting, ctx.theme.label, parts.join(", ")))
 }
 
 /// `■ miner  a ring is a hop: 1 2 3`, as far as it fits.

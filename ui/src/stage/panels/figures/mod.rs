@@ -174,6 +174,9 @@ fn rows(ctx: &RenderContext<'_>, stage: &Stage, node: Option<&Node>, figure: Sta
                 let style = ctx.theme.step(usize::from(hops - 1), depth.into());
                 rows.push((format::plural(hops.into(), "hop", "hops"), count, style));
             }
+            if let untraced @ 1.. = ctx.ui.spread.untraced() {
+                rows.push(("not traced".to_owned(), untraced as u64, ctx.theme.label));
+            }
         }
         StageFigure::Streams => {
             for stream in 0..stage.streams.len() as u8 {
