@@ -7,6 +7,7 @@ use super::LiveRun;
 use crate::lookup::journal::JournalFiles;
 use rumormill_node::proto::Time;
 use rumormill_node::util::sanitize;
+use rumormill_scenario::run::Heartbeat;
 use rumormill_scenario::state::model::LogLevel;
 use rumormill_scenario::state::{Happening, Incident, RunEvent};
 use rumormill_scenario::system_time;
@@ -15,7 +16,7 @@ use std::path::Path;
 use std::sync::Arc;
 use std::sync::mpsc::{self, RecvTimeoutError};
 use std::thread::{self, JoinHandle};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 const BEAT: Duration = Duration::from_secs(1);
 
@@ -38,6 +39,7 @@ impl JournalWriter {
                 report(RunEvent::Incidents { node: 0, incidents });
             }
         };
+        let heartbeat = Heartbeat::start();
         let mut files = directory.map(JournalFiles::new);
         if let Some(files) = &mut files {
             add(files.earlier_runs(run.info().start));
@@ -47,12 +49,8 @@ impl JournalWriter {
         let (end, ended) = mpsc::channel::<Option<String>>();
         let keep = move || {
             let failure = loop {
-                let began = system_time();
-                let waiting = Instant::now();
                 match ended.recv_timeout(BEAT) {
-                    Err(RecvTimeoutError::Timeout) => {
-                        add(Incident::of_late_beat(began, waiting.elapsed(), system_time()).into_iter().collect())
-                    }
+                    Err(RecvTimeoutError::Timeout) => add(heartbeat.take_absences()),
                     end => break end.unwrap_or_default(),
                 }
                 if let Some(files) = &mut files {

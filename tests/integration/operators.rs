@@ -6,7 +6,7 @@ use crate::common::TIMEOUT;
 use crate::common::background::{Background, run_in, start, wait_for};
 use crate::common::terminal::Terminal;
 use portable_pty::CommandBuilder;
-use rustix::process::{Pid, Signal, kill_process};
+use rustix::process::{Pid, Signal, WaitOptions, kill_process, waitpid};
 use std::path::Path;
 use std::time::{Duration, Instant};
 use std::{fs, io, thread};
@@ -140,6 +140,34 @@ fn watch_finds_nodes_and_tells_silence_from_an_end() {
     terminal.wait(TIMEOUT, "the cause", |screen| {
         screen.contains("alice was frozen for") && !screen.contains("alice stopped answering")
     });
+}
+
+/// Returns as soon as a file exists, however briefly, or when the time is up.
+fn spin_until_exists(path: &Path, time: Duration) {
+    let deadline = Instant::now() + time;
+    while !path.exists() && Instant::now() < deadline {
+        thread::yield_now();
+    }
+}
+
+#[test]
+fn freeze_that_begins_while_the_journal_is_saved_is_noticed() {
+    const FREEZE: Duration = Duration::from_secs(6);
+
+    let home = tempfile::tempdir().unwrap();
+    let (alice, directory) = node(home.path(), "alice", &[]);
+    let path = Path::new(&directory);
+    spin_until_exists(&path.join("running"), TIMEOUT);
+    // The node saves its start a second later. On a busy machine we may miss that, and freeze it between two saves.
+    spin_until_exists(&path.join("journal.jsonl.new"), Duration::from_secs(3));
+
+    signal(&alice, Signal::STOP);
+    // A thread that waits for the disk stops only afterwards.
+    waitpid(Some(Pid::from_child(&alice.0)), WaitOptions::UNTRACED).unwrap();
+    thread::sleep(FREEZE);
+    signal(&alice, Signal::CONT);
+
+    wait_for(home.path(), &["status", &directory], "was frozen for");
 }
 
 #[test]

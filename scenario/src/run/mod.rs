@@ -44,7 +44,7 @@ mod user_changes;
 
 pub use backend::{Action, Backend, NodeAction, SimulationBackend, clock_lead, system_time};
 #[cfg(feature = "tcp")]
-pub use backend::{CHILD_COMMAND, DeletionWatch, NodeClients, RunDirectory, SocketBackend, read_setup, run_child};
+pub use backend::{CHILD_COMMAND, DeletionWatch, Heartbeat, NodeClients, RunDirectory, SocketBackend, read_setup, run_child};
 pub use commands::{CommandRequest, NodeCommand, node_command, supported_controls};
 pub use faults::FaultScheduler;
 pub use listener::RunListener;

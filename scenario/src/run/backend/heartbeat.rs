@@ -1,7 +1,7 @@
 //! Notices when this process has not run, because the machine slept or the process was suspended.
 //!
-//! The runner can't tell by itself, since it is also late when a node takes long to start. So a thread that does nothing else keeps
-//! the beat meanwhile.
+//! A thread with other work can't tell by itself, since it is also late when a node takes long to start, or a disk to write. So a
+//! thread that does nothing else keeps the beat meanwhile.
 
 use super::system_time;
 use crate::state::Incident;
@@ -13,9 +13,11 @@ use std::time::{Duration, Instant};
 
 const BEAT: Duration = Duration::from_secs(1);
 
-/// Its thread ends after it is dropped.
-pub(super) struct Heartbeat(Arc<Mutex<Beats>>);
+/// Notices when this process sleeps or is frozen. Its thread ends after it is dropped.
+#[derive(Debug)]
+pub struct Heartbeat(Arc<Mutex<Beats>>);
 
+#[derive(Debug)]
 struct Beats {
     last_time: Time,
     last_instant: Instant,
@@ -23,7 +25,7 @@ struct Beats {
 }
 
 impl Heartbeat {
-    pub(super) fn start() -> Self {
+    pub fn start() -> Self {
         let beats = Arc::new(Mutex::new(Beats { last_time: system_time(), last_instant: Instant::now(), absences: Vec::new() }));
 
         let shared = Arc::downgrade(&beats);
@@ -33,12 +35,13 @@ impl Heartbeat {
                 thread::sleep(BEAT);
             }
         };
-        // Without the thread, a slow start of a node counts as a freeze too.
+        // Without the thread, any slow work of the caller counts as a freeze too.
         let _ = thread::Builder::new().name("heartbeat".to_owned()).spawn(keep_beating);
         Self(beats)
     }
 
-    pub(super) fn take_absences(&self) -> Vec<Incident> {
+    /// The sleeps and freezes since the last call.
+    pub fn take_absences(&self) -> Vec<Incident> {
         let mut beats = lock(&self.0);
         // The caller may have woken up before the thread.
         beats.beat();

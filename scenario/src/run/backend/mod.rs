@@ -15,6 +15,8 @@ mod sockets;
 #[cfg(feature = "tcp")]
 pub use deletion::DeletionWatch;
 #[cfg(feature = "tcp")]
+pub use heartbeat::Heartbeat;
+#[cfg(feature = "tcp")]
 pub use in_process::NodeClients;
 #[cfg(feature = "tcp")]
 pub use processes::{CHILD_COMMAND, RunDirectory, read_setup, run_child};
