@@ -44,10 +44,10 @@ fn frame(transactions: u32) -> Duration {
     block.transfers = Some((0..u64::from(transactions)).map(|nonce| Transfer { nonce, ..transfer }).collect());
     block.transactions = transactions;
     let mut app = App::new(Options::from_environment());
-    app.set_snapshot(Arc::new(snapshot));
+    app.set_run_snapshot(Arc::new(snapshot).into());
     let mut screen = Buffer::empty(Rect::new(0, 0, 120, 36));
     let mut press = |code| {
-        app.handle(&Input::Key(Key { code, control: false }));
+        app.respond(&Input::Key(Key { code, control: false }).into());
         app.draw(screen.area, &mut screen);
     };
     press(KeyCode::Char('6'));
@@ -58,10 +58,10 @@ fn frame(transactions: u32) -> Duration {
 /// The time from a key to its frame in the slowest view, on a large screen.
 fn key_press(nodes: u32) -> Duration {
     let mut app = App::new(Options { theme: ThemeName::Dark, colors: ColorDepth::Rgb, ..Options::default() });
-    app.set_snapshot(Arc::new(snapshots::cluster(nodes, snapshots::TICK)));
+    app.set_run_snapshot(Arc::new(snapshots::cluster(nodes, snapshots::TICK)).into());
     let mut screen = Buffer::empty(Rect::new(0, 0, 200, 55));
     let mut press = |code| {
-        app.handle(&Input::Key(Key { code, control: false }));
+        app.respond(&Input::Key(Key { code, control: false }).into());
         screen.reset();
         app.draw(screen.area, &mut screen);
     };

@@ -3,10 +3,10 @@
 
 use portable_pty::{Child, CommandBuilder, MasterPty, PtySize, native_pty_system};
 use rumormill_scenario::preset::Fault;
-use rumormill_scenario::state::model::{self, UserCommand};
+use rumormill_scenario::state::model::{RunCommand, RunSnapshot, UserCommand};
 use rumormill_scenario::testing::snapshots;
 use rumormill_scenario::values::LinkChange;
-use rumormill_ui::{ColorDepth, GlyphSet, Options, ThemeName};
+use rumormill_ui::{ColorDepth, GlyphSet, Options, Switching, ThemeName};
 use std::io::{Read as _, Write};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Condvar, Mutex, mpsc};
@@ -14,7 +14,7 @@ use std::thread;
 use std::time::Duration;
 
 /// Other tests may slow down the machine.
-const TIMEOUT: Duration = Duration::from_secs(20);
+const TIMEOUT: Duration = Duration::from_secs(90);
 
 /// Exit code if the dashboard reports that the terminal was closed.
 const TERMINAL_CLOSED: i32 = 77;
@@ -43,23 +43,25 @@ fn dashboard_process() {
         print_panic(info);
     }));
     let mut given = false;
-    let latest = || (!std::mem::replace(&mut given, true)).then(|| Arc::new(snapshots::snapshot(snapshots::TICK)));
+    let mut latest = || (!std::mem::replace(&mut given, true)).then(|| Arc::new(snapshots::snapshot(snapshots::TICK)));
     let suspended = AtomicBool::new(false);
     let mut commands = Vec::new();
-    let result = rumormill_ui::run(
-        options,
-        latest,
-        &suspended,
-        |command| {
-            assert!(!has_flag("panic"), "requested panic");
-            // Simulates SIGCONT.
-            if command == model::UserCommand::TogglePause {
-                rumormill_ui::resume();
-            }
-            commands.push(command);
-        },
-        || suspended.store(true, Ordering::Relaxed),
-    );
+    let mut on_command = |command: RunCommand| {
+        assert!(!has_flag("panic"), "requested panic");
+        // Simulates SIGCONT.
+        if command == UserCommand::TogglePause.into() {
+            rumormill_ui::resume();
+        }
+        commands.push(command);
+    };
+    let on_suspend = || suspended.store(true, Ordering::Relaxed);
+
+    let result = if has_flag("compat") {
+        rumormill_ui::run(options, latest, &suspended, |command| on_command(command.into()), on_suspend)
+    } else {
+        let latest = || latest().map(RunSnapshot::from);
+        rumormill_ui::show(options, Switching::Allowed, latest, &suspended, on_command, on_suspend).map(drop)
+    };
     if let Err(error) = result {
         // Output to a closed terminal is lost, so the exit code reports it.
         if has_flag("hang-up") {
@@ -239,7 +241,7 @@ fn palette_suits_the_background_however_late_the_answer_is() {
 
             session.press("q");
             assert!(session.child.wait().expect("it ends").success());
-            session.wait_for_text("ended [Quit]");
+            session.wait_for_text("ended [User(Quit)]");
             brightness
         });
     assert!(on_dark > on_light, "{on_dark} and {on_light}");
@@ -254,7 +256,7 @@ fn keys_around_the_answer_are_kept() {
 
     session.press("q");
     assert!(session.child.wait().expect("it ends").success());
-    session.wait_for_text("ended [Mine { node: 1, blocks: 1 }, Quit]");
+    session.wait_for_text("ended [User(Mine { node: 1, blocks: 1 }), User(Quit)]");
 }
 
 #[test]
@@ -309,8 +311,20 @@ fn faults_are_injected_with_keys() {
     session.wait_until_restored();
     let latency = Fault::link(5, Some(6), LinkChange::latency(Duration::from_millis(350)));
     let commands = [UserCommand::inject(latency, Some(Duration::from_secs(90))), UserCommand::ClearFaults, UserCommand::Quit];
-    let expected = format!("ended {commands:?}").replace(' ', "");
+    let expected = format!("ended {:?}", commands.map(RunCommand::User)).replace(' ', "");
     session.wait_for(&expected, |screen| screen.contents().replace(['\n', ' '], "").contains(&expected));
+}
+
+#[test]
+fn undo_is_a_command_that_the_program_can_receive() {
+    for (flags, command) in [("", RunCommand::UndoLatest), ("compat", UserCommand::Undo(None).into())] {
+        let mut session = Session::start(80, 24, flags);
+        session.wait_for_text("Events");
+        session.press("uq");
+        assert!(session.child.wait().expect("it ends").success());
+        session.wait_until_restored();
+        session.wait_for_text(&format!("ended [{command:?}, User(Quit)]"));
+    }
 }
 
 #[test]

@@ -13,13 +13,13 @@ fn control(character: char) -> Input {
 }
 
 fn quits_with_q(presenter: &mut Presenter) -> bool {
-    presenter.app.handle(&Input::Key(Key { code: KeyCode::Char('q'), control: false })) == Some(UserCommand::Quit)
+    presenter.app.respond(&Input::Key(Key { code: KeyCode::Char('q'), control: false }).into()) == Some(UserCommand::Quit.into())
 }
 
 #[test]
 fn lesson_starts_with_the_hash_of_what_is_typed() {
     let mut presenter = Presenter::of_lesson(lesson(0));
-    presenter.app.handle(&control('u'));
+    presenter.app.respond(&control('u').into());
     presenter.type_text("abcd");
     assert!(!presenter.screen(PROJECTOR).lines().any(|line| line.trim() == HASH_OF_ABC));
 
@@ -37,12 +37,12 @@ fn typing_triggers_no_other_key() {
 
     let typed: String = (' '..='~').chain(['é', '漢']).collect();
     for character in typed.chars() {
-        assert_eq!(presenter.app.handle(&Input::Key(Key { code: KeyCode::Char(character), control: false })), None);
+        assert_eq!(presenter.app.respond(&Input::Key(Key { code: KeyCode::Char(character), control: false }).into()), None);
     }
-    presenter.app.handle(&Input::Paste("!\n".to_owned()));
+    presenter.app.respond(&Input::Paste("!\n".to_owned()).into());
     assert_eq!(presenter.app.hashed_text(), Some(format!("{typed}!").as_str()));
     assert!(presenter.note() == note && !presenter.app.is_autoplaying());
-    assert_eq!(presenter.app.handle(&control('c')), Some(UserCommand::Quit));
+    assert_eq!(presenter.app.respond(&control('c').into()), Some(UserCommand::Quit.into()));
 }
 
 #[test]

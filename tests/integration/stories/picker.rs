@@ -34,7 +34,7 @@ fn every_entry_has_a_picture_and_its_command() {
 
         assert!(screens[0].contains(&choice.command()), "{choice:?}");
         assert!(screens[0].contains(['/', '\\']) && screens[0].is_ascii(), "{choice:?}");
-        app.handle(&Input::Key(Key { code: KeyCode::Down, control: false }));
+        app.respond(&Input::Key(Key { code: KeyCode::Down, control: false }).into());
     }
 }
 
@@ -74,7 +74,7 @@ fn click_selects_an_entry() {
     let mut presenter = over_demo(Switching::Allowed);
     presenter.type_text("Og");
     let row = presenter.drawing(PROJECTOR).lines().position(|line| line.contains(" world ")).unwrap();
-    presenter.app.handle(&Input::Click { column: 5, row: row as u16 });
+    presenter.app.respond(&Input::Click { column: 5, row: row as u16 }.into());
     presenter.type_text("\n");
     assert_eq!(presenter.app.choice(), Some(Choice::Preset("world")));
 }

@@ -9,8 +9,8 @@ use ratatui::widgets::{Clear, Widget as _};
 use rumormill_scenario::Preset;
 use rumormill_scenario::preset::lessons::LessonRuns;
 use rumormill_scenario::run::{LiveSimulation, SaveRun};
-use rumormill_scenario::state::model::{Snapshot, UserCommand};
-use rumormill_ui::{App, Input, Key, KeyCode, Options};
+use rumormill_scenario::state::model::{RunCommand, Snapshot, UserCommand};
+use rumormill_ui::{App, Input, Key, KeyCode, Options, Switching};
 use std::rc::Rc;
 use std::time::Duration;
 
@@ -31,6 +31,13 @@ fn no_saving() -> SaveRun {
     Rc::new(|_, _| String::new())
 }
 
+/// Unlike `lesson`, `cluster` lets its user switch to another preset.
+fn dashboard_of_cluster(options: Options) -> App {
+    let mut app = App::new(options);
+    app.set_switching(Switching::Allowed);
+    app
+}
+
 impl Presenter {
     /// Starts a run, and plays it up to its first note.
     pub(super) fn of_demo(preset: &Preset) -> Self {
@@ -38,13 +45,13 @@ impl Presenter {
     }
 
     pub(super) fn with_options(preset: &Preset, options: Options) -> Self {
-        Self::new(LiveSimulation::start(preset.clone(), None, no_saving()), options)
+        Self::new(LiveSimulation::start(preset.clone(), None, no_saving()), dashboard_of_cluster(options))
     }
 
     /// A run as it is after this much real time at its own speed, with no key pressed.
     pub(super) fn after(preset: &Preset, real_time: Duration) -> Self {
         let mut presenter =
-            Self { run: LiveSimulation::start(preset.clone(), None, no_saving()), app: App::new(Options::default()) };
+            Self { run: LiveSimulation::start(preset.clone(), None, no_saving()), app: dashboard_of_cluster(Options::default()) };
         let step = real_time * preset.dashboard_speed().percent() / 100 / SNAPSHOTS_UNTIL_THEN;
         for count in 1..=SNAPSHOTS_UNTIL_THEN {
             presenter.run.skip_to(step * count);
@@ -57,22 +64,22 @@ impl Presenter {
     }
 
     pub(super) fn of_lesson(runs: LessonRuns) -> Self {
-        Self::new(LiveSimulation::start_lesson(runs, no_saving()), Options::default())
+        Self::new(LiveSimulation::start_lesson(runs, no_saving()), App::new(Options::default()))
     }
 
-    fn new(run: LiveSimulation, options: Options) -> Self {
-        let mut presenter = Self { run, app: App::new(options) };
+    fn new(run: LiveSimulation, app: App) -> Self {
+        let mut presenter = Self { run, app };
         presenter.refresh();
         presenter.hurry();
         presenter
     }
 
     fn refresh(&mut self) {
-        self.app.set_snapshot(self.run.snapshot(Duration::ZERO));
+        self.app.set_run_snapshot(self.run.run_snapshot(Duration::ZERO));
     }
 
-    pub(super) fn command(&mut self, command: UserCommand) {
-        self.run.command(command);
+    pub(super) fn command(&mut self, command: impl Into<RunCommand>) {
+        self.run.execute(command.into());
         self.refresh();
     }
 
@@ -84,7 +91,7 @@ impl Presenter {
     }
 
     pub(super) fn press(&mut self, code: KeyCode) {
-        if let Some(command) = self.app.handle(&Input::Key(Key { code, control: false })) {
+        if let Some(command) = self.app.respond(&Input::Key(Key { code, control: false }).into()) {
             self.command(command);
         }
     }

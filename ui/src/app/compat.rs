@@ -7,21 +7,25 @@ use std::sync::Arc;
 
 impl App {
     /// [`set_run_snapshot`](Self::set_run_snapshot) without the further facts, so the Sync view shows less.
+    #[deprecated(since = "0.1.6", note = "use `set_run_snapshot`")]
     pub fn set_snapshot(&mut self, snapshot: Arc<Snapshot>) -> bool {
         self.set_run_snapshot(snapshot.into())
     }
 
     /// [`respond`](Self::respond) for an input.
+    #[deprecated(since = "0.1.6", note = "use `respond`")]
     pub fn handle(&mut self, input: &Input) -> Option<UserCommand> {
         self.respond_within_limits(&input.clone().into())?.into_user()
     }
 
     /// [`respond`](Self::respond) for a [`Gesture::Action`].
+    #[deprecated(since = "0.1.6", note = "use `respond`")]
     pub fn trigger(&mut self, name: &str) -> Option<UserCommand> {
         self.respond_within_limits(&Gesture::Action(name.to_owned()))?.into_user()
     }
 
     /// [`respond`](Self::respond) for a [`Gesture::Command`].
+    #[deprecated(since = "0.1.6", note = "use `respond`")]
     pub fn run_command(&mut self, text: &str) -> Option<UserCommand> {
         self.respond_within_limits(&Gesture::Command(text.to_owned()))?.into_user()
     }

@@ -22,7 +22,7 @@ fn stopped_miner() -> Snapshot {
 }
 
 fn last_lines(app: &mut App, snapshot: &Snapshot) -> String {
-    app.set_snapshot(Arc::new(snapshot.clone()));
+    show(app, snapshot.clone());
     text(&drawn(app, 120, 36)).lines().skip(34).collect()
 }
 

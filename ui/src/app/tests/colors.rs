@@ -9,7 +9,7 @@ const PAGES: [&str; 14] = ["", "2", "3", "4", "4jj\n", "5", "5\n", "6", "7", "8"
 
 fn app_with_colors(theme: ThemeName, colors: ColorDepth, snapshot: Snapshot) -> App {
     let mut app = App::new(Options { theme, colors, ..Options::default() });
-    app.set_snapshot(Arc::new(snapshot));
+    show(&mut app, snapshot);
     app
 }
 

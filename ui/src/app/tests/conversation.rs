@@ -2,13 +2,18 @@
 
 use super::*;
 use crate::style::palette::ColorDepth;
-use rumormill_scenario::testing::played::played;
+use std::sync::LazyLock;
 use std::time::Duration;
 
 const BOB: u32 = 2;
 
+fn handshake() -> RunSnapshot {
+    static RUN: LazyLock<RunSnapshot> = LazyLock::new(|| played("handshake", Duration::from_secs(10)));
+    RUN.clone()
+}
+
 fn demo(glyphs: GlyphSet) -> App {
-    app_with(ThemeName::Default, glyphs, Arc::unwrap_or_clone(played("handshake", Duration::from_secs(10))))
+    app_with(ThemeName::Default, glyphs, handshake())
 }
 
 /// Opens the messages between bob and alice.
@@ -51,24 +56,25 @@ fn enter_on_a_peer_or_a_link_asks_for_its_messages_until_the_user_leaves() {
         let view = app.ui.view();
 
         let id = app.ui.snapshot.nodes[peer].id.clone();
-        assert_eq!(press(&mut app, "\n"), Some(UserCommand::Listen(Some((node, id)))), "{keys}");
+        assert_eq!(press(&mut app, "\n"), Some(UserCommand::Listen(Some((node, id))).into()), "{keys}");
         assert!(screen(&mut app, 80, 24).contains("asking the node"));
-        assert_eq!(press_code(&mut app, KeyCode::Esc), Some(UserCommand::Listen(None)), "{keys}");
+        assert_eq!(press_code(&mut app, KeyCode::Esc), Some(UserCommand::Listen(None).into()), "{keys}");
         assert_eq!(app.ui.view(), view);
     }
 
     for key in ["4", "6"] {
-        assert_eq!(press(&mut opened(GlyphSet::Unicode), key), Some(UserCommand::Listen(None)));
+        assert_eq!(press(&mut opened(GlyphSet::Unicode), key), Some(UserCommand::Listen(None).into()));
     }
 }
 
 #[test]
 fn keys_that_are_faster_than_the_node_and_the_screen_lead_to_the_handshake() {
-    let answered = played("handshake", Duration::from_secs(10));
-    let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, Snapshot { conversations: Vec::new(), ..(*answered).clone() });
+    let mut unanswered = handshake();
+    edit(&mut unanswered).conversations.clear();
+    let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, unanswered);
     open(&mut app);
     press(&mut app, "g");
-    app.set_snapshot(answered);
+    show(&mut app, handshake());
     assert!(screen(&mut app, 80, 16).contains("dialed 10.0.0.1"));
 
     press(&mut app, "G");
@@ -101,7 +107,7 @@ fn pings_and_the_messages_of_a_run_are_one_step_away() {
 #[test]
 fn each_byte_has_the_color_of_its_field() {
     let mut app = App::new(Options { theme: ThemeName::Dark, colors: ColorDepth::Rgb, ..Options::default() });
-    app.set_snapshot(played("handshake", Duration::from_secs(10)));
+    show(&mut app, handshake());
     open(&mut app);
     press(&mut app, "g");
     let buffer = drawn(&mut app, 130, 40);

@@ -12,7 +12,7 @@ fn selection_is_explained() {
     let mut snapshot = Snapshot::clone(&app.ui.snapshot);
     // They would come first.
     snapshot.problems.clear();
-    app.set_snapshot(Arc::new(snapshot));
+    show(&mut app, snapshot);
     assert!(!page(&mut app).contains("branch A: "), "only a new selection is explained");
     press(&mut app, "j");
     assert!(text(&drawn(&mut app, 80, 24)).contains("n1 branch A: the blocks that a node follows during a fork"));
@@ -329,7 +329,7 @@ fn long_expectation_is_shown_in_full_on_narrow_screens() {
 fn qr_code_keeps_its_lines() {
     let snapshot = Snapshot { about: "Open it\n██▄ ▀██\n██  ███".into(), ..snapshots::snapshot(1) };
     let mut app = app();
-    app.set_snapshot(Arc::new(snapshot.clone()));
+    show(&mut app, snapshot.clone());
     let shown = page(&mut app);
     let rows: Vec<_> = shown.lines().skip_while(|line| !line.contains("Open it")).skip(1).take(2).collect();
     assert!(rows.len() == 2 && rows[0].contains("██▄ ▀██") && rows[1].contains("██  ███"), "{shown}");
@@ -359,7 +359,7 @@ fn screen_readers_hear_what_a_key_changes() {
     press_code(&mut app, KeyCode::Esc);
     let mut broken = app.ui.snapshot.as_ref().clone();
     broken.nodes.iter_mut().for_each(|node| node.state = rumormill_scenario::state::model::NodeState::Down);
-    app.set_snapshot(Arc::new(broken));
+    show(&mut app, broken);
     let buf = drawn(&mut app, 120, 40);
     assert!(app.announcement(&buf, false).starts_with("8 nodes are down"));
     assert_eq!(app.announcement(&buf, false), "");

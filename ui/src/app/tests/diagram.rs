@@ -38,8 +38,10 @@ fn elections(count: u32) -> Run {
     run
 }
 
-fn simulated(run: &mut Run, millis: u64) -> Snapshot {
-    Snapshot { controls: Abilities { pause: true, ..Abilities::default() }, ..Snapshot::clone(&run.snapshot(millis)) }
+fn simulated(run: &mut Run, millis: u64) -> RunSnapshot {
+    let mut snapshot = run.run_snapshot(millis);
+    edit(&mut snapshot).controls = Abilities { pause: true, ..Abilities::default() };
+    snapshot
 }
 
 fn diagram(run: &mut Run) -> App {
@@ -108,7 +110,7 @@ fn selected_message_has_the_values_of_its_moment_and_stays_in_place() {
         assert!(before.contains(part), "{part}: {before}");
     }
     (700..800).for_each(|at| run.value(at, 2, "epoch", at));
-    app.set_snapshot(Arc::new(simulated(&mut run, 800)));
+    show(&mut app, simulated(&mut run, 800));
     let place = |page: &str| page.lines().position(|line| line.contains("0.120") && line.contains("granted=true"));
     assert_eq!(place(&page(&mut app)), place(&before));
     press(&mut app, "G");
@@ -138,7 +140,7 @@ fn nodes_of_a_large_cluster_can_be_chosen() {
     assert!(page(&mut app).contains("9 of 40 nodes"));
     let choose = |app: &mut App, text: &str| {
         press(app, "|");
-        app.handle(&Input::Key(Key { code: KeyCode::Char('u'), control: true }));
+        app.respond(&Input::Key(Key { code: KeyCode::Char('u'), control: true }).into());
         press(app, &format!("{text}\n"));
         page(app)
     };
@@ -153,10 +155,10 @@ fn nodes_of_a_large_cluster_can_be_chosen() {
 fn failure_among_real_nodes_freezes_the_screen() {
     let mut run = elections(3);
     run.violation(650, [(140, 0), (640, 2)]);
-    let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, Snapshot::clone(&run.snapshot(650)));
-    assert!(!app.set_snapshot(run.snapshot(900)) && page(&mut app).contains("Space continues"));
+    let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, run.run_snapshot(650));
+    assert!(!show(&mut app, run.run_snapshot(900)) && page(&mut app).contains("Space continues"));
     press(&mut app, " ");
-    assert!(app.set_snapshot(run.snapshot(1_200)));
+    assert!(show(&mut app, run.run_snapshot(1_200)));
 }
 
 #[test]
@@ -166,10 +168,8 @@ fn missed_expectation_without_a_protocol_opens_the_expectations() {
         RunFailure::new(Duration::ZERO, FailureKind::Expectation("a".to_owned()), "it is missed".to_owned(), String::new());
     state.apply(Default::default(), &RunEvent::Failure { failure });
     for (pause, view) in [(true, ViewId::Faults), (false, ViewId::Cluster)] {
-        let snapshot = Snapshot {
-            controls: Abilities { pause, ..Abilities::default() },
-            ..Snapshot::clone(&state.snapshot(Default::default()))
-        };
+        state.base.controls = Abilities { pause, ..Abilities::default() };
+        let snapshot = state.run_snapshot(Default::default());
         let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, snapshot);
         assert!(app.ui.view() == view && !app.playback.is_frozen() && page(&mut app).contains("it is missed"));
     }
@@ -182,7 +182,7 @@ fn diagram_fits_any_screen() {
         run.sent(645, (1, 77), 645, &"漢".repeat(80), &"\u{1b}[31m".repeat(300));
         run.arrived(646, (1, 1), "own", "");
         let mut snapshot = simulated(&mut run, 650);
-        snapshot.nodes.truncate(count as usize);
+        edit(&mut snapshot).nodes.truncate(count as usize);
         for keys in ["1", "4", "4k\n", "4ww"] {
             let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, snapshot.clone());
             press(&mut app, keys);

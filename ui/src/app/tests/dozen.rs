@@ -8,8 +8,8 @@ use rumormill_scenario::testing::run::{Run, id};
 
 const SCREENS: [(u16, u16); 3] = [(80, 24), (130, 40), (200, 55)];
 
-fn showing(snapshot: Arc<Snapshot>) -> App {
-    app_with(ThemeName::Default, GlyphSet::Unicode, Arc::unwrap_or_clone(snapshot))
+fn showing(snapshot: impl Sample) -> App {
+    app_with(ThemeName::Default, GlyphSet::Unicode, snapshot)
 }
 
 pub(super) fn screen(app: &mut App, (width, height): (u16, u16)) -> String {
@@ -32,7 +32,7 @@ fn last_peers_are_in_sight_when_they_are_in_trouble() {
         let mut run = node_with_peers(count);
         run.penalize(1_000, 0, count, count.into());
         run.disconnect(2_000, 0, count - 1, (count - 1).into());
-        let mut app = showing(run.snapshot(3_000));
+        let mut app = showing(run.run_snapshot(3_000));
 
         for view in ["2", "3"] {
             press(&mut app, view);
@@ -51,12 +51,12 @@ fn last_peers_are_in_sight_when_they_are_in_trouble() {
 fn peers_view_explains_a_peer_and_stays_on_it_when_it_leaves() {
     let mut run = node_with_peers(12);
     run.penalize(1_000, 0, 7, 7);
-    let mut app = showing(run.snapshot(61_000));
+    let mut app = showing(run.run_snapshot(61_000));
     press(&mut app, "3");
     insta::assert_snapshot!("twelve_peers", SCREENS[..2].iter().map(|size| screen(&mut app, *size)).collect::<String>());
 
     run.disconnect(62_000, 0, 7, 7);
-    app.set_snapshot(run.snapshot(65_000));
+    show(&mut app, run.run_snapshot(65_000));
     let page = screen(&mut app, (130, 40));
     for expected in ["─ :8007 ─", "left 3 s ago", "Why its reputation was", "-9.5 in total", "-10.0 2× sent too many"] {
         assert!(page.contains(expected), "{expected} in\n{page}");
@@ -79,7 +79,7 @@ pub(super) fn thirteen_nodes() -> Run {
 
 #[test]
 fn first_view_of_watched_nodes_has_their_peers_reputation_and_rates() {
-    let page = screen(&mut showing(thirteen_nodes().snapshot(7_000)), (130, 40));
+    let page = screen(&mut showing(thirteen_nodes().run_snapshot(7_000)), (130, 40));
     let titles = page.lines().find(|line| line.contains(" height ")).unwrap_or_default();
     for title in ["state", "peers", "reputation", "in/s", "out/s", "last 30 minutes"] {
         assert!(titles.contains(title), "{title} in\n{page}");
@@ -101,7 +101,7 @@ fn first_view_of_a_sparse_network_has_the_bandwidth_too() {
             run.connect(100, node, node - 1, node.into());
         }
 
-        let page = screen(&mut showing(run.snapshot(7_000)), (130, 40));
+        let page = screen(&mut showing(run.run_snapshot(7_000)), (130, 40));
         assert!(page.contains("─ Bandwidth ─"), "{page}");
     }
 }
@@ -111,13 +111,13 @@ fn dead_nodes_are_in_sight_on_any_screen() {
     let mut run = thirteen_nodes();
     run.apply(5_000, RunEvent::Down { node: 12, reason: "its process has ended".to_owned() });
     run.apply(6_000, RunEvent::Silent { node: 11, reason: "no answer".to_owned() });
-    let mut app = showing(run.snapshot(6_500));
+    let mut app = showing(run.run_snapshot(6_500));
 
     for size in SCREENS.into_iter().chain([(60, 15)]) {
         let page = screen(&mut app, size);
         assert!(page.contains("✗ node12 down") && page.contains("▲ node11 no answer"), "{page}");
     }
-    assert_eq!(press(&mut app, "GD"), Some(UserCommand::Dismiss(12)));
+    assert_eq!(press(&mut app, "GD"), Some(UserCommand::Dismiss(12).into()));
 }
 
 #[test]
@@ -131,7 +131,7 @@ fn event_opens_the_log_of_its_node_at_its_time() {
             RunEvent::Log { level: LogLevel::Info, node: Some(12), target: String::new(), text: "routine".to_owned() },
         );
     }
-    let mut app = showing(run.snapshot(20_000));
+    let mut app = showing(run.run_snapshot(20_000));
     press(&mut app, "wj\n");
 
     let page = screen(&mut app, (80, 24));
@@ -146,7 +146,7 @@ fn short_help_fits_a_small_screen_and_has_only_keys_that_work() {
         [snapshots::partitioned(snapshots::TICK), snapshots::single_node(snapshots::TICK), snapshots::replay(snapshots::TICK)];
     for snapshot in kinds {
         for view in ViewId::ALL.iter().filter(|view| view.applies_to(&snapshot)) {
-            let mut app = showing(Arc::new(snapshot.clone()));
+            let mut app = showing(snapshot.clone());
             press(&mut app, &format!("{}?", view.digit()));
             let page = screen(&mut app, (80, 24));
 
@@ -163,7 +163,7 @@ fn short_help_fits_a_small_screen_and_has_only_keys_that_work() {
 
 #[test]
 fn form_proposes_the_selected_peer_and_shows_a_mistake_at_its_field() {
-    let mut app = showing(node_with_peers(3).snapshot(1_000));
+    let mut app = showing(node_with_peers(3).run_snapshot(1_000));
     press(&mut app, "j$\n1,50\n");
     let page = screen(&mut app, (80, 24));
     let lines: Vec<&str> = page.lines().skip_while(|line| !line.contains("receiver :8002")).collect();
@@ -172,7 +172,7 @@ fn form_proposes_the_selected_peer_and_shows_a_mistake_at_its_field() {
 
 #[test]
 fn enter_goes_to_the_next_empty_field() {
-    let mut app = showing(node_with_peers(3).snapshot(1_000));
+    let mut app = showing(node_with_peers(3).run_snapshot(1_000));
     press(&mut app, "9$8001\n7");
     let popup = app.popup.as_ref().unwrap();
     assert_eq!((popup.text("receiver"), popup.text("amount"), popup.error()), ("8001", "7", None));
@@ -183,7 +183,7 @@ fn paste_is_taken_whole_or_refused() {
     let paste = |keys: &str, pasted: &str| {
         let mut app = app();
         press(&mut app, keys);
-        app.handle(&Input::Paste(pasted.to_owned()));
+        app.respond(&Input::Paste(pasted.to_owned()).into());
         app
     };
 
@@ -213,11 +213,11 @@ fn column_chooser_scrolls_on_a_small_screen() {
 fn peer_can_be_named_wherever_an_address_is_expected() {
     let mut run = node_with_peers(2);
     run.disconnect(500, 0, 2, 2);
-    let mut app = showing(run.snapshot(1_000));
+    let mut app = showing(run.run_snapshot(1_000));
     let expected = UserCommand::Connect { node: 0, address: "127.0.0.1:8002".to_owned() };
-    assert_eq!(app.run_command("connect :8002"), Some(expected));
+    assert_eq!(app.respond(&Gesture::Command("connect :8002".to_owned())), Some(expected.into()));
 
-    assert_eq!(app.run_command("pay 8001 1,50"), None);
+    assert_eq!(app.respond(&Gesture::Command("pay 8001 1,50".to_owned())), None);
     assert!(
         app.notices.message.as_ref().is_some_and(|message| message.starts_with("1,50 is no amount")),
         "{:?}",
@@ -229,7 +229,7 @@ fn peer_can_be_named_wherever_an_address_is_expected() {
 fn node_that_others_complain_about_says_so_on_its_own_page() {
     let mut run = thirteen_nodes();
     run.penalize(1_000, 1, 0, 1);
-    let mut app = showing(run.snapshot(2_000));
+    let mut app = showing(run.run_snapshot(2_000));
     press(&mut app, "g\n");
     let page = screen(&mut app, (130, 40));
     assert!(page.lines().nth(2).unwrap().contains("penalized by node1: sent too many"), "{page}");
@@ -239,12 +239,12 @@ fn node_that_others_complain_about_says_so_on_its_own_page() {
 fn sync_view_does_not_make_up_progress() {
     let mut run = thirteen_nodes();
     run.apply(500, RunEvent::Named { node: 13, name: "late".to_owned() });
-    let mut snapshot = Arc::unwrap_or_clone(run.snapshot(1_000));
-    let paused = &mut snapshot.nodes[1];
+    let mut snapshot = run.run_snapshot(1_000);
+    let paused = &mut edit(&mut snapshot).nodes[1];
     paused.sync.phase = SyncPhase::Paused;
     paused.lag = 50;
 
-    let mut app = showing(Arc::new(snapshot));
+    let mut app = showing(snapshot);
     press(&mut app, "5a");
     let page = screen(&mut app, (130, 40));
     let row = |name: &str| page.lines().skip(1).find(|line| line.contains(name)).unwrap_or_else(|| panic!("{name} in\n{page}"));

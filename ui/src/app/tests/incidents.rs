@@ -11,10 +11,7 @@ const SMALL: (u16, u16) = (80, 24);
 const LARGE: (u16, u16) = (130, 40);
 
 fn watching(run: &mut Run, millis: u64) -> App {
-    let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, Arc::unwrap_or_clone(run.snapshot(millis)));
-    let now = run.now(millis);
-    app.set_run_snapshot(run.run_state.run_snapshot(now));
-    app
+    app_with(ThemeName::Default, GlyphSet::Unicode, run.run_snapshot(millis))
 }
 
 /// `node0` and `node1` have banned all others.

@@ -13,7 +13,7 @@ fn check_key(action: Action) {
     let mut app = app();
     page(&mut app);
     match action {
-        Action::Quit => assert_eq!(act(&mut app, action), Some(UserCommand::Quit)),
+        Action::Quit => assert_eq!(act(&mut app, action), Some(UserCommand::Quit.into())),
         Action::Help => {
             act(&mut app, action);
             assert!(page(&mut app).contains("Esc closes"));
@@ -26,7 +26,7 @@ fn check_key(action: Action) {
         Action::Freeze => {
             act(&mut app, action);
             assert!(page(&mut app).contains("FROZEN"));
-            assert!(!app.set_snapshot(Arc::new(snapshots::snapshot(snapshots::TICK + 60))));
+            assert!(!show(&mut app, snapshots::snapshot(snapshots::TICK + 60)));
             assert!(page(&mut app).contains(" 3:41 "), "the view is frozen");
             act(&mut app, action);
             assert!(page(&mut app).contains(" 4:41\n"), "the latest snapshot");
@@ -135,7 +135,7 @@ fn check_key(action: Action) {
             assert!(page(&mut app).contains("Events"));
         }
         Action::Ranking => {
-            app.set_snapshot(Arc::new(Snapshot { ranking: Some(Vec::new()), ..snapshots::snapshot(snapshots::TICK) }));
+            show(&mut app, Snapshot { ranking: Some(Vec::new()), ..snapshots::snapshot(snapshots::TICK) });
             act(&mut app, action);
             let ranking = page(&mut app);
             assert!(ranking.contains("no members yet") && !ranking.contains("Events"));
@@ -203,7 +203,7 @@ fn check_key(action: Action) {
             assert_eq!(app.ui.snapshot.totals.messages_in, 0);
             let mut later = snapshots::snapshot(snapshots::TICK);
             later.totals.messages_in = received + 5;
-            app.set_snapshot(Arc::new(later));
+            show(&mut app, later);
             assert_eq!(app.ui.snapshot.totals.messages_in, 5);
         }
         Action::Accept => {
@@ -246,7 +246,7 @@ fn check_key(action: Action) {
             act(&mut app, action);
             let before = page(&mut app);
             assert!(before.contains("not following"));
-            app.set_snapshot(Arc::new(snapshots::snapshot(snapshots::TICK + 4)));
+            show(&mut app, snapshots::snapshot(snapshots::TICK + 4));
             let after = page(&mut app);
             let last = |page: &str| page.lines().nth(34).map(str::to_owned);
             assert_eq!(last(&before), last(&after), "lines keep their position");
@@ -283,14 +283,14 @@ fn check_key(action: Action) {
             app.ui.node = 7;
             act(&mut app, action);
             assert_eq!(app.ui.node, 0);
-            app.set_snapshot(Arc::new(snapshots::replay(snapshots::TICK)));
-            assert_eq!(act(&mut app, action), Some(UserCommand::Seek(Duration::ZERO)));
+            show(&mut app, snapshots::replay(snapshots::TICK));
+            assert_eq!(act(&mut app, action), Some(UserCommand::Seek(Duration::ZERO).into()));
         }
         Action::End => {
             act(&mut app, action);
             assert_eq!(app.ui.node, 7);
-            app.set_snapshot(Arc::new(snapshots::replay(snapshots::TICK)));
-            assert_eq!(act(&mut app, action), Some(UserCommand::Seek(Duration::from_secs(600))));
+            show(&mut app, snapshots::replay(snapshots::TICK));
+            assert_eq!(act(&mut app, action), Some(UserCommand::Seek(Duration::from_secs(600)).into()));
         }
         other => check_run_key(&mut app, other),
     }
@@ -299,8 +299,8 @@ fn check_key(action: Action) {
 fn check_run_key(app: &mut App, action: Action) {
     let duration = Some(Duration::from_secs(30));
     let link = |fault| UserCommand::inject(Fault::link(0, None, fault), Some(Duration::from_secs(60)));
-    let replay = || Arc::new(snapshots::replay(snapshots::TICK));
-    let seek = |seconds| Some(UserCommand::Seek(Duration::from_secs(seconds)));
+    let replay = || snapshots::replay(snapshots::TICK);
+    let seek = |seconds| Some(UserCommand::Seek(Duration::from_secs(seconds)).into());
     match action {
         Action::Kill
         | Action::PauseNode
@@ -319,31 +319,35 @@ fn check_run_key(app: &mut App, action: Action) {
                 Action::Loss => link(LinkChange::loss(200_000)),
                 _ => link(LinkChange::bandwidth(50_000)),
             };
-            assert_eq!(act(app, Action::Confirm), Some(wanted));
+            assert_eq!(act(app, Action::Confirm), Some(wanted.into()));
             assert_eq!(app.input_mode(), InputMode::View(ViewId::Cluster));
         }
-        Action::Restart => assert_eq!(act(app, action), Some(UserCommand::inject(Fault::Restart(0.into()), None))),
+        Action::Restart => assert_eq!(act(app, action), Some(UserCommand::inject(Fault::Restart(0.into()), None).into())),
         Action::AddNode => {
             press(app, "jvjj");
-            let add = Fault::Add { node: 8, to: Selection::of_nodes([1, 3]) };
-            assert_eq!(act(app, action), Some(UserCommand::inject(add, None)));
+            let Some(RunCommand::AddSlowly { to, .. }) = act(app, action) else { panic!("no node is added") };
+            assert_eq!(to, Selection::of_nodes([1, 3]));
         }
-        Action::RemoveNode | Action::HashPower | Action::DoubleSpend => {
+        Action::DoubleSpend => {
+            assert_eq!(act(app, action), None, "it opens a pop-up");
+            let attack = RunCommand::DoubleSpend { attacker: 0, attempt: DoubleSpend::against(1), share: 750_000 };
+            assert_eq!(act(app, Action::Confirm), Some(attack));
+        }
+        Action::RemoveNode | Action::HashPower => {
             assert_eq!(act(app, action), None, "it opens a pop-up");
             let wanted = match action {
                 Action::RemoveNode => Fault::Remove(0.into()),
-                Action::HashPower => Fault::HashPower { share: 300_000, node: 0 },
-                _ => Fault::DoubleSpend { attacker: 0, attempt: DoubleSpend::against(1) },
+                _ => Fault::HashPower { share: 300_000, node: 0 },
             };
-            assert_eq!(act(app, Action::Confirm), Some(UserCommand::inject(wanted, None)));
+            assert_eq!(act(app, Action::Confirm), Some(UserCommand::inject(wanted, None).into()));
         }
         Action::ToggleLink => {
             assert_eq!(act(app, action), None);
             assert!(page(app).contains("mark one node with v"));
             press(app, "vj");
-            assert_eq!(act(app, action), Some(UserCommand::inject(Fault::Unlink { from: 1, to: 0 }, None)));
+            assert_eq!(act(app, action), Some(UserCommand::inject(Fault::Unlink { from: 1, to: 0 }, None).into()));
             press(app, "gvjjj");
-            assert_eq!(act(app, action), Some(UserCommand::inject(Fault::Connect { from: 3, to: 0 }, None)));
+            assert_eq!(act(app, action), Some(UserCommand::inject(Fault::Connect { from: 3, to: 0 }, None).into()));
         }
         Action::NextLink => {
             for to in [Some(1), Some(4), Some(7), None] {
@@ -354,7 +358,7 @@ fn check_run_key(app: &mut App, action: Action) {
             assert!(page(app).contains("link n0-n1"));
             act(app, Action::Cut);
             let cut = Fault::link(0, Some(1), LinkChange::cut());
-            assert_eq!(act(app, Action::Confirm), Some(UserCommand::inject(cut, LINK_FAULT)));
+            assert_eq!(act(app, Action::Confirm), Some(UserCommand::inject(cut, LINK_FAULT).into()));
             act(app, Action::Back);
             assert_eq!(app.ui.here().link_to, None);
         }
@@ -365,32 +369,32 @@ fn check_run_key(app: &mut App, action: Action) {
             assert!(page(app).contains("2 marked"));
             act(app, action);
             act(app, Action::Partition);
-            assert_eq!(act(app, Action::Confirm), Some(UserCommand::inject(Fault::separate([0]), LINK_FAULT)));
+            assert_eq!(act(app, Action::Confirm), Some(UserCommand::inject(Fault::separate([0]), LINK_FAULT).into()));
         }
-        Action::Undo => assert_eq!(act(app, action), Some(UserCommand::Undo(None))),
+        Action::Undo => assert_eq!(act(app, action), Some(RunCommand::UndoLatest)),
         Action::UndoSelected => {
             act(app, Action::Show(ViewId::Faults));
-            assert_eq!(act(app, action), Some(UserCommand::Undo(Some(1))));
+            assert_eq!(act(app, action), Some(UserCommand::Undo(Some(1)).into()));
             act(app, Action::Down);
-            assert_eq!(act(app, action), Some(UserCommand::Undo(Some(2))));
+            assert_eq!(act(app, action), Some(UserCommand::Undo(Some(2)).into()));
         }
         Action::ClearFaults => {
             act(app, Action::Show(ViewId::Faults));
             assert_eq!(act(app, action), None, "it opens a pop-up");
             assert!(page(app).contains("Undo all 2 faults"));
-            assert_eq!(act(app, Action::Confirm), Some(UserCommand::ClearFaults));
+            assert_eq!(act(app, Action::Confirm), Some(UserCommand::ClearFaults.into()));
         }
         Action::SavePreset => {
             act(app, Action::Show(ViewId::Faults));
-            assert_eq!(act(app, action), Some(UserCommand::SavePreset));
+            assert_eq!(act(app, action), Some(UserCommand::SavePreset.into()));
         }
         Action::Mine => {
             app.ui.node = 3;
-            assert_eq!(act(app, action), Some(UserCommand::Mine { node: 3, blocks: 1 }));
+            assert_eq!(act(app, action), Some(UserCommand::Mine { node: 3, blocks: 1 }.into()));
         }
         Action::Publish => {
             app.ui.node = 3;
-            assert_eq!(act(app, action), Some(UserCommand::Publish(3)));
+            assert_eq!(act(app, action), Some(UserCommand::Publish(3).into()));
         }
         Action::Connect => {
             app.ui.node = 3;
@@ -400,13 +404,13 @@ fn check_run_key(app: &mut App, action: Action) {
             assert_eq!(act(app, Action::Confirm), None, "the address is empty");
             assert!(page(app).contains("type the address first"));
             for character in "10.0.0.1:80-81x".chars() {
-                app.handle(&Input::Key(Key { code: KeyCode::Char(character), control: false }));
+                app.respond(&Input::Key(Key { code: KeyCode::Char(character), control: false }).into());
             }
             for _ in 0..4 {
                 act(app, Action::DeleteInputCharacter);
             }
             assert!(page(app).contains("10.0.0.1:80"));
-            assert_eq!(act(app, Action::Confirm), Some(UserCommand::Connect { node: 3, address: "10.0.0.1:80".into() }));
+            assert_eq!(act(app, Action::Confirm), Some(UserCommand::Connect { node: 3, address: "10.0.0.1:80".into() }.into()));
         }
         Action::Forget => {
             let mut snapshot = Snapshot::clone(&app.ui.snapshot);
@@ -423,14 +427,16 @@ fn check_run_key(app: &mut App, action: Action) {
                 was_lost: false,
                 ended_by: None,
             })];
-            app.set_snapshot(Arc::new(snapshot));
+            show(app, snapshot);
             act(app, Action::Show(ViewId::Peers));
             assert_eq!(act(app, action), None, "it opens a pop-up");
-            assert_eq!(act(app, Action::Confirm), Some(UserCommand::Forget { node: 0, address }));
+            assert_eq!(act(app, Action::Confirm), Some(UserCommand::Forget { node: 0, address }.into()));
         }
         Action::Disconnect => {
             act(app, Action::Show(ViewId::Peers));
-            assert!(matches!(act(app, action), Some(UserCommand::Disconnect { node: 0, id, .. }) if id.len() == 64));
+            assert!(
+                matches!(act(app, action), Some(RunCommand::User(UserCommand::Disconnect { node: 0, id, .. })) if id.len() == 64)
+            );
         }
         Action::Ban => {
             act(app, Action::Show(ViewId::Peers));
@@ -439,30 +445,35 @@ fn check_run_key(app: &mut App, action: Action) {
             act(app, Action::Decrease);
             act(app, Action::Confirm).map_or_else(
                 || panic!("no command"),
-                |command| assert!(matches!(command, UserCommand::Ban { node: 0, duration: Some(_), .. }), "{command:?}"),
+                |command| {
+                    assert!(
+                        matches!(command, RunCommand::User(UserCommand::Ban { node: 0, duration: Some(_), .. })),
+                        "{command:?}"
+                    )
+                },
             );
         }
         Action::Unban => {
             app.ui.node = 3;
             act(app, Action::Show(ViewId::Peers));
-            assert!(matches!(act(app, action), Some(UserCommand::Unban { node: 3, .. })), "it has only one");
+            assert!(matches!(act(app, action), Some(RunCommand::User(UserCommand::Unban { node: 3, .. }))), "it has only one");
             let mut snapshot = Snapshot::clone(&app.ui.snapshot);
             let bans = &mut snapshot.nodes[3].bans;
             bans.push(rumormill_scenario::state::model::Ban { id: "ab".repeat(32), ..bans[0].clone() });
-            app.set_snapshot(Arc::new(snapshot));
+            show(app, snapshot);
             act(app, Action::First);
             assert_eq!(act(app, action), None);
             assert!(page(app).contains("select a ban first"));
             act(app, Action::Last);
-            assert!(matches!(act(app, action), Some(UserCommand::Unban { node: 3, id, .. }) if id.len() == 64));
+            assert!(matches!(act(app, action), Some(RunCommand::User(UserCommand::Unban { node: 3, id, .. })) if id.len() == 64));
             press(app, "kk");
             assert_eq!(act(app, action), None, "a peer is selected again");
         }
         Action::Traffic => {
             let mut snapshot = snapshots::single_node(snapshots::TICK);
             snapshot.controls.traffic = true;
-            app.set_snapshot(Arc::new(snapshot));
-            assert_eq!(act(app, action), Some(UserCommand::ToggleTraffic));
+            show(app, snapshot);
+            assert_eq!(act(app, action), Some(UserCommand::ToggleTraffic.into()));
         }
         Action::Pay => {
             act(app, Action::Show(ViewId::Payments));
@@ -470,18 +481,18 @@ fn check_run_key(app: &mut App, action: Action) {
             assert!(page(app).contains("Pay from n0"));
         }
         Action::Bump | Action::CancelPayment => {
-            app.set_snapshot(Arc::new(payments::node_with_versions()));
+            show(app, payments::node_with_versions());
             act(app, Action::Show(ViewId::Payments));
             assert_eq!(act(app, action), None);
             let title = if action == Action::Bump { "Bump the cancellation 33333333" } else { "Cancel 11111111 of 12.50" };
             assert!(page(app).contains(title), "{}", page(app));
         }
-        Action::Pause => assert_eq!(act(app, action), Some(UserCommand::TogglePause)),
-        Action::Step => assert_eq!(act(app, action), Some(UserCommand::Step)),
-        Action::Faster => assert_eq!(act(app, action), Some(UserCommand::Speed(200))),
-        Action::Slower => assert_eq!(act(app, action), Some(UserCommand::Speed(50))),
+        Action::Pause => assert_eq!(act(app, action), Some(UserCommand::TogglePause.into())),
+        Action::Step => assert_eq!(act(app, action), Some(UserCommand::Step.into())),
+        Action::Faster => assert_eq!(act(app, action), Some(UserCommand::Speed(200).into())),
+        Action::Slower => assert_eq!(act(app, action), Some(UserCommand::Speed(50).into())),
         Action::SeekBack | Action::SeekForward | Action::PreviousMark | Action::NextMark => {
-            app.set_snapshot(replay());
+            show(app, replay());
             let wanted = match action {
                 Action::SeekBack => 216,
                 Action::SeekForward => 226,
@@ -494,8 +505,8 @@ fn check_run_key(app: &mut App, action: Action) {
             let controls = Abilities::default();
             let mut snapshot = Snapshot { kind: RunKind::Watch, controls, ..Snapshot::clone(&app.ui.snapshot) };
             snapshot.nodes[0].state = NodeState::Down;
-            app.set_snapshot(Arc::new(snapshot));
-            assert_eq!(act(app, action), Some(UserCommand::Dismiss(0)));
+            show(app, snapshot);
+            assert_eq!(act(app, action), Some(UserCommand::Dismiss(0).into()));
         }
         Action::NextNetwork => {
             let named = |name: &str| Snapshot {
@@ -504,14 +515,13 @@ fn check_run_key(app: &mut App, action: Action) {
                 controls: Abilities::default(),
                 ..snapshots::snapshot(snapshots::TICK)
             };
-            app.set_snapshot(Arc::new(Snapshot { other_networks: vec![Arc::new(named("trial"))], ..named("lab") }));
+            show(app, Snapshot { other_networks: vec![Arc::new(named("trial"))], ..named("lab") });
             for expected in ["trial", "lab"] {
                 act(app, action);
                 assert_eq!(app.ui.snapshot.network.as_deref(), Some(expected));
             }
         }
         Action::Presets => {
-            app.set_switching(crate::Switching::Allowed);
             act(app, action);
             assert!(page(app).contains("What would you like to see?"));
         }
@@ -539,9 +549,9 @@ fn check_edit(action: Action, expected: &str) {
     for (key, prompt) in keys.iter().flat_map(|key| [(key, "/"), (key, ":")]) {
         let mut app = app();
         press(&mut app, prompt);
-        app.handle(&Input::Paste("ab\tc\nd\n".to_owned()));
+        app.respond(&Input::Paste("ab\tc\nd\n".to_owned()).into());
         act(&mut app, Action::CursorLeft);
-        app.handle(&Input::Key(*key));
+        app.respond(&Input::Key(*key).into());
         press(&mut app, "X");
         assert!(
             page(&mut app).lines().last().unwrap().starts_with(&format!(" {prompt}{expected} ")),
@@ -556,7 +566,7 @@ fn check_edit(action: Action, expected: &str) {
 fn field_of_a_form_is_edited_like_a_command_and_scrolls_with_its_cursor() {
     let mut app = app();
     press(&mut app, "$");
-    app.handle(&Input::Paste(format!("Zoë{}end\n", "-".repeat(100))));
+    app.respond(&Input::Paste(format!("Zoë{}end\n", "-".repeat(100))).into());
     assert!(page(&mut app).contains("---end") && !page(&mut app).contains("Zoë"));
     for action in [Action::CursorToStart, Action::CursorRight, Action::DeleteNextCharacter] {
         act(&mut app, action);
@@ -585,7 +595,7 @@ fn check_popup_key(app: &mut App, action: Action) {
             assert_eq!(act(app, action), None);
             assert!(!page(app).contains("Latency on"));
         }
-        Action::Confirm => assert!(matches!(act(app, action), Some(UserCommand::Inject(_)))),
+        Action::Confirm => assert!(matches!(act(app, action), Some(RunCommand::User(UserCommand::Inject(_))))),
         Action::PreviousField | Action::NextField => {
             act(app, action);
             press(app, "77");
@@ -621,7 +631,7 @@ fn popup_receives_all_keys() {
     assert_eq!(press(&mut app, "qP8x"), None, "letters have no effect");
     assert_eq!(app.ui.view(), ViewId::Cluster);
     let control_c = Key { code: KeyCode::Char('c'), control: true };
-    assert_eq!(app.handle(&Input::Key(control_c)), Some(UserCommand::Quit));
+    assert_eq!(app.respond(&Input::Key(control_c).into()), Some(UserCommand::Quit.into()));
 }
 
 #[test]
@@ -665,14 +675,14 @@ fn notice_disappears_after_some_time() {
     let with_notice = |tick| {
         let mut snapshot = snapshots::snapshot(tick);
         snapshot.notice = Some((Duration::from_secs(221), "n2 killed for 30 s (fault #3)".into()));
-        Arc::new(snapshot)
+        snapshot
     };
-    app.set_snapshot(with_notice(221));
+    show(&mut app, with_notice(221));
     let shown = page(&mut app);
     let [footer, line] = shown.lines().rev().take(2).collect::<Vec<_>>()[..] else { panic!("{shown}") };
     assert!(line.contains("n2 killed for 30 s (fault #3)") && footer.contains("q quit"), "{shown}");
     for tick in 222..250 {
-        app.set_snapshot(with_notice(tick));
+        show(&mut app, with_notice(tick));
     }
     assert!(!page(&mut app).contains("n2 killed for 30 s"));
 }
@@ -683,19 +693,19 @@ fn description_is_shown_at_the_start() {
         let mut snapshot = snapshots::snapshot(tick);
         snapshot.title = "Ring of eight".into();
         snapshot.about = format!("{} Watch it.", "A block goes round both ways.".repeat(8));
-        Arc::new(snapshot)
+        snapshot
     };
     let mut app = app();
-    app.set_snapshot(about(1));
+    show(&mut app, about(1));
     let shown = page(&mut app);
     assert!(shown.lines().next().unwrap().contains("Ring of eight"), "{shown}");
     assert!(shown.contains("A block goes round both ways.") && shown.contains("Watch it."), "{shown}");
     for tick in 2..70 {
-        app.set_snapshot(about(tick));
+        show(&mut app, about(tick));
     }
     assert!(!page(&mut app).contains("Watch it."), "it disappears with time");
     let mut app = self::app();
-    app.set_snapshot(about(1));
+    show(&mut app, about(1));
     press(&mut app, "j");
     assert!(!page(&mut app).contains("Watch it."), "a key closes it");
 }
@@ -717,15 +727,15 @@ fn selected_message_keeps_its_row() {
         Arc::make_mut(&mut relay).at = Duration::from_secs(snapshots::TICK + seconds);
         newer.relays.insert(0, relay);
     }
-    app.set_snapshot(Arc::new(newer.clone()));
+    show(&mut app, newer.clone());
     assert_eq!(selected(&page(&mut app)), before, "four newer messages arrived");
     // When the selected message is dropped, the next one is selected.
     newer.relays.truncate(8);
-    app.set_snapshot(Arc::new(newer));
+    show(&mut app, newer);
     assert_eq!(selected(&page(&mut app)).0, 10);
     // In the first row, the newest message stays selected.
     act(&mut app, Action::First);
-    app.set_snapshot(Arc::new(snapshots::snapshot(snapshots::TICK + 9)));
+    show(&mut app, snapshots::snapshot(snapshots::TICK + 9));
     assert_eq!(selected(&page(&mut app)).0, 3);
 }
 
@@ -735,7 +745,7 @@ fn wheel_scrolls_the_panel_under_the_mouse() {
     press(&mut app, "7");
     page(&mut app);
     let wheel = |app: &mut App, column: u16, row: u16| {
-        app.handle(&Input::Wheel { column, row, up: false });
+        app.respond(&Input::Wheel { column, row, up: false }.into());
     };
     let selected_fault = |page: &str| page.lines().find(|line| line.contains("▎ #")).map(str::to_owned);
     let before = page(&mut app);

@@ -1,22 +1,23 @@
 //! The menu, and the actions that only it offers.
 
 use super::*;
-use crate::keys::Gesture;
 use rumormill_scenario::preset::Fault;
 use rumormill_scenario::state::model::{FaultKind, FaultLine, Link, LinkConditions, LinkEnd, Misconduct, RunCommand, RunKind};
+use std::sync::LazyLock;
 use std::time::Duration;
 
-fn ring() -> Snapshot {
-    Snapshot::clone(&rumormill_scenario::testing::played::played("ring-8", Duration::from_secs(40)))
+fn ring() -> RunSnapshot {
+    static RUN: LazyLock<RunSnapshot> = LazyLock::new(|| played("ring-8", Duration::from_secs(40)));
+    RUN.clone()
 }
 
-fn app_of(snapshot: Snapshot) -> App {
+fn app_of(snapshot: RunSnapshot) -> App {
     app_with(ThemeName::Default, GlyphSet::Unicode, snapshot)
 }
 
 fn key(app: &mut App, code: KeyCode) -> Option<RunCommand> {
     drawn(app, 130, 40);
-    app.respond(&Input::Key(Key { code, control: false }).into())
+    press_code(app, code)
 }
 
 /// Presses keys, with a line feed for Enter, and returns the command of the last one.
@@ -48,8 +49,10 @@ fn click(app: &mut App, wanted: &str) -> Option<RunCommand> {
 #[test]
 fn menus_match_snapshots() {
     let ring = ring();
-    let watch = Snapshot { kind: RunKind::Watch, controls: Abilities { peers: true, ..Abilities::default() }, ..ring.clone() };
-    let single = snapshots::single_node(snapshots::TICK);
+    let mut watch = ring.clone();
+    edit(&mut watch).kind = RunKind::Watch;
+    edit(&mut watch).controls = Abilities { peers: true, ..Abilities::default() };
+    let single = snapshots::single_node(snapshots::TICK).into_run();
 
     let mut pages = String::new();
     for (snapshot, typed) in [(&ring, "jjjf"), (&ring, "of"), (&ring, "3f"), (&single, "f"), (&watch, "f")] {
@@ -64,7 +67,7 @@ fn menus_match_snapshots() {
 
 #[test]
 fn every_entry_shows_its_whole_label_and_sentence_on_a_small_screen() {
-    for (snapshot, typed) in [(ring(), "f"), (ring(), "3f"), (snapshots::single_node(snapshots::TICK), "f")] {
+    for (snapshot, typed) in [(ring(), "f"), (ring(), "3f"), (snapshots::single_node(snapshots::TICK).into_run(), "f")] {
         let mut app = app_of(snapshot);
         keys(&mut app, typed);
         for _ in crate::panels::menu::entries(&app.keys, &app.ui) {
@@ -135,9 +138,9 @@ fn misbehavior_asks_for_its_length_and_the_same_entry_ends_it() {
     assert_eq!(keys(&mut app, ":misbehave 5s spam n0\n"), spam(5));
 
     let mut spamming = ring();
-    spamming.nodes[0].adversary = Some("spam".to_owned());
-    spamming.faults.push(FaultLine { number: 1, nodes: vec![0], ..FaultLine::default() });
-    app.set_snapshot(Arc::new(spamming));
+    edit(&mut spamming).nodes[0].adversary = Some("spam".to_owned());
+    edit(&mut spamming).faults.push(FaultLine { number: 1, nodes: vec![0], ..FaultLine::default() });
+    show(&mut app, spamming);
     keys(&mut app, "f");
     assert_eq!(click(&mut app, "Stop spamming"), Some(RunCommand::Behave(0)));
 }
@@ -169,19 +172,6 @@ fn double_spend_offers_enough_hash_power() {
 }
 
 #[test]
-fn program_of_an_earlier_release_is_offered_only_what_it_can_receive() {
-    let mut app = app_of(ring());
-    press(&mut app, "f");
-    let menu = screen(&mut app);
-    assert!(menu.contains("Kill"));
-    assert!(!menu.contains("Spam"));
-
-    assert!(matches!(press(&mut app, "A"), Some(UserCommand::Inject(_))));
-    assert_eq!(app.run_command("misbehave spam"), None);
-    assert!(screen(&mut app).contains("this program cannot do that"));
-}
-
-#[test]
 fn selected_link_shows_that_it_is_slowed_or_cut() {
     let mut app = app_of(ring());
     keys(&mut app, "to");
@@ -189,15 +179,15 @@ fn selected_link_shows_that_it_is_slowed_or_cut() {
 
     let mut slowed = ring();
     let slow = LinkConditions { latency: Duration::from_millis(200), ..LinkConditions::default() };
-    slowed.links.iter_mut().find(is_selected).unwrap().configured = Some((slow, slow));
-    slowed.faults.push(FaultLine { kind: FaultKind::Latency, ..FaultLine::default() });
-    app.set_snapshot(Arc::new(slowed));
+    edit(&mut slowed).links.iter_mut().find(is_selected).unwrap().configured = Some((slow, slow));
+    edit(&mut slowed).faults.push(FaultLine { kind: FaultKind::Latency, ..FaultLine::default() });
+    show(&mut app, slowed);
     assert!(screen(&mut app).contains("+200 ms"));
     assert!(screen(&mut app).contains("·· slowed"));
 
     let mut cut = ring();
-    cut.links.iter_mut().find(is_selected).unwrap().cut = true;
-    app.set_snapshot(Arc::new(cut));
+    edit(&mut cut).links.iter_mut().find(is_selected).unwrap().cut = true;
+    show(&mut app, cut);
     assert!(screen(&mut app).contains("╌╌ cut"));
 }
 

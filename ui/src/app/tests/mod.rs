@@ -1,9 +1,10 @@
 //! Compares pages with snapshots, and draws extreme sizes and data.
 
 use super::*;
-use crate::keys::{Action, Input, InputMode, Key, KeyCode};
+use crate::keys::{Action, Gesture, Input, InputMode, Key, KeyCode};
 use crate::style::glyphs::GlyphSet;
 use crate::style::theme::ThemeName;
+use host::{Sample, act, app_with, edit, played, press, press_code, show};
 use ratatui::buffer::Buffer;
 use ratatui::style::{Color, Modifier};
 use rumormill_scenario::state::model::{Abilities, BlockRange, ExternalPeer, Standing, Sync, SyncPhase};
@@ -12,12 +13,6 @@ use std::fmt::Write as _;
 
 fn options(theme: ThemeName, glyphs: GlyphSet) -> Options {
     Options { theme, glyphs, ..Options::default() }
-}
-
-fn app_with(theme: ThemeName, glyphs: GlyphSet, snapshot: Snapshot) -> App {
-    let mut app = App::new(options(theme, glyphs));
-    app.set_snapshot(Arc::new(snapshot));
-    app
 }
 
 fn app() -> App {
@@ -70,12 +65,6 @@ fn styles(buf: &Buffer) -> String {
     page
 }
 
-/// Presses keys, with a line feed for Enter, and returns the command of the last one.
-fn press(app: &mut App, keys: &str) -> Option<UserCommand> {
-    let code = |character| if character == '\n' { KeyCode::Enter } else { KeyCode::Char(character) };
-    keys.chars().map(|character| press_code(app, code(character))).last().flatten()
-}
-
 /// Opens a view. Sync would otherwise show a single node whenever one is behind.
 fn open_with_all_nodes(app: &mut App, view: ViewId) {
     press(app, &view.digit().to_string());
@@ -84,16 +73,14 @@ fn open_with_all_nodes(app: &mut App, view: ViewId) {
     }
 }
 
-fn press_code(app: &mut App, code: KeyCode) -> Option<UserCommand> {
-    app.handle(&Input::Key(Key { code, control: false }))
-}
-
 mod answers;
 mod colors;
+mod compat;
 mod conversation;
 mod details;
 mod diagram;
 mod dozen;
+mod host;
 mod incidents;
 mod keys;
 mod layout;
@@ -115,7 +102,7 @@ mod watch;
 const SIZES: [(u16, u16); 4] = [(120, 36), (80, 24), (60, 15), (10, 3)];
 
 /// Draws a page in every size.
-fn pages(theme: ThemeName, glyphs: GlyphSet, snapshot: &Snapshot, keys: &str, read: fn(&Buffer) -> String) -> String {
+fn pages(theme: ThemeName, glyphs: GlyphSet, snapshot: &impl Sample, keys: &str, read: fn(&Buffer) -> String) -> String {
     let mut pages = String::new();
     for (width, height) in SIZES {
         let mut app = app_with(theme, glyphs, snapshot.clone());
@@ -125,7 +112,7 @@ fn pages(theme: ThemeName, glyphs: GlyphSet, snapshot: &Snapshot, keys: &str, re
     pages
 }
 
-fn assert_pages(name: &str, snapshot: &Snapshot, keys: &str) {
+fn assert_pages(name: &str, snapshot: &impl Sample, keys: &str) {
     insta::assert_snapshot!(name, pages(ThemeName::Default, GlyphSet::Unicode, snapshot, keys, text));
 }
 
@@ -363,19 +350,6 @@ fn control_characters_in_names_are_not_drawn() {
     }
 }
 
-/// Presses the first key of an action and returns its command.
-fn act(app: &mut App, action: Action) -> Option<UserCommand> {
-    let mode = app.input_mode();
-    let keys = app.keys.clone();
-    let binding = keys
-        .bindings()
-        .iter()
-        .find(|binding| binding.action == action && binding.is_enabled(mode, &app.ui.snapshot))
-        .unwrap_or_else(|| panic!("{action:?} in {mode:?}"));
-    let key = binding.keys[0];
-    app.handle(&Input::Key(key))
-}
-
 fn page(app: &mut App) -> String {
     text(&drawn(app, 120, 36))
 }
@@ -386,7 +360,7 @@ fn rows_keep_their_position() {
     press(&mut app, "jjj");
     let row = |page: &str| page.lines().position(|line| line.contains("▎◐ n3"));
     let before = row(&page(&mut app));
-    app.set_snapshot(Arc::new(snapshots::snapshot(snapshots::TICK + 31)));
+    show(&mut app, snapshots::snapshot(snapshots::TICK + 31));
     assert!(before.is_some());
     assert_eq!(row(&page(&mut app)), before);
 }
@@ -396,12 +370,12 @@ fn mouse_selects_and_scrolls() {
     let mut app = app();
     let shown = page(&mut app);
     let click = |app: &mut App, column: u16, row: u16| {
-        app.handle(&Input::Click { column, row });
+        app.respond(&Input::Click { column, row }.into());
     };
     let line = shown.lines().position(|line| line.contains("● n5 ") && line.contains("in sync")).expect("n5's row") as u16;
     click(&mut app, 70, line);
     assert_eq!(app.ui.node, 5);
-    app.handle(&Input::Wheel { column: 70, row: line, up: true });
+    app.respond(&Input::Wheel { column: 70, row: line, up: true }.into());
     assert_eq!(app.ui.node, 2);
     page(&mut app);
     click(&mut app, 26, 1);
@@ -412,11 +386,11 @@ fn mouse_selects_and_scrolls() {
 #[test]
 fn paste_is_ignored_outside_text_fields() {
     let mut app = app();
-    app.handle(&Input::Paste("q".into()));
+    app.respond(&Input::Paste("q".into()).into());
     act(&mut app, Action::Filter);
-    app.handle(&Input::Paste("bl\nock\u{1b}".into()));
+    app.respond(&Input::Paste("bl\nock\u{1b}".into()).into());
     assert_eq!(app.pages.view(&app.ui).filter(&app.ui).map(|filter| filter.clone()), Some("bl ock".to_owned()));
-    app.handle(&Input::Paste("x".repeat(9000)));
+    app.respond(&Input::Paste("x".repeat(9000)).into());
     assert_eq!(app.pages.view(&app.ui).filter(&app.ui).map(|filter| filter.len()), Some("bl ock".len()));
 }
 
@@ -450,27 +424,27 @@ fn dashboard_follows_the_story() {
     let mut snapshot = snapshots::snapshot(snapshots::TICK);
     (snapshot.clock.mode, snapshot.clock.elapsed) = (rumormill_scenario::state::model::ClockMode::Paused, Duration::from_secs(5));
     snapshot.story.push(moment("There are two branches now.", Some("chain")));
-    app.set_snapshot(Arc::new(snapshot.clone()));
+    show(&mut app, snapshot.clone());
     assert_eq!((app.ui.view(), app.ui.node), (ViewId::Chain, 3));
     let page = text(&drawn(&mut app, 100, 30));
     assert!(page.contains("There are two branches now.") && page.contains("press P to continue"), "{page}");
     // The user can go elsewhere until the story goes on.
     press(&mut app, "1");
-    app.set_snapshot(Arc::new(snapshot.clone()));
+    show(&mut app, snapshot.clone());
     assert_eq!(app.ui.view(), ViewId::Cluster);
     snapshot.story.push(moment("Here is why.", Some("faults")));
     snapshot.clock.elapsed = Duration::from_secs(9);
-    app.set_snapshot(Arc::new(snapshot.clone()));
+    show(&mut app, snapshot.clone());
     assert_eq!(app.ui.view(), ViewId::Cluster, "somebody reads it");
     assert!(text(&drawn(&mut app, 100, 30)).contains("press 7"));
     press(&mut app, "P");
     snapshot.story.push(moment("Here is when.", Some("chain")));
-    app.set_snapshot(Arc::new(snapshot.clone()));
+    show(&mut app, snapshot.clone());
     assert_eq!(app.ui.view(), ViewId::Chain);
     snapshot.story.push(moment("One of them is gone.", None));
     // The user paused it again later.
     snapshot.clock.elapsed = Duration::from_secs(9);
-    app.set_snapshot(Arc::new(snapshot));
+    show(&mut app, snapshot);
     let page = text(&drawn(&mut app, 80, 24));
     assert!(page.contains("One of them") && !page.contains("two branches") && !page.contains("press P to continue"), "{page}");
     press(&mut app, "i");
@@ -487,7 +461,7 @@ fn last_moments_of_a_live_run_can_be_seen_again() {
     for second in 0..60 {
         let mut snapshot = base.clone();
         snapshot.clock.elapsed = Duration::from_secs(second);
-        app.set_snapshot(Arc::new(snapshot));
+        show(&mut app, snapshot);
     }
     press(&mut app, "[");
     let page = text(&drawn(&mut app, 100, 30));

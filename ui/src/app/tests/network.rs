@@ -221,12 +221,12 @@ fn few_links_that_come_and_go_do_not_change_the_picture() {
         let mut snapshot = dense.clone();
         snapshot.links.truncate(count);
         snapshot.clock.elapsed += Duration::from_secs(second);
-        Arc::new(snapshot)
+        snapshot
     };
 
     let mut app = showing(network(12, 1, 1));
     for (links, second, is_matrix) in [(26, 1, false), (27, 2, true), (24, 3, true), (12, 4, true), (12, 40, false)] {
-        app.set_snapshot(with_links(links, second));
+        show(&mut app, with_links(links, second));
         assert_eq!(screen(&mut app, (130, 40)).contains("─ Links ─"), is_matrix, "{links} links after {second} s");
     }
 }
@@ -237,7 +237,7 @@ fn graph_and_messages_are_a_key_or_a_click_away_from_the_matrix() {
     let page = screen(&mut app, (130, 40));
     let (row, line) = page.lines().enumerate().find(|(_, line)| line.contains(" n1 ") && line.contains('▲')).unwrap();
     let column = line.chars().count() - 1 - line.chars().rev().position(|cell| cell == '▲').unwrap();
-    app.handle(&Input::Click { column: column as u16, row: row as u16 });
+    app.respond(&Input::Click { column: column as u16, row: row as u16 }.into());
     assert!(screen(&mut app, (130, 40)).contains("▲ to n0: slow  Enter its messages"));
 
     for key in ["t", "m"] {

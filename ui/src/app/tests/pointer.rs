@@ -6,17 +6,17 @@ use rumormill_scenario::values::LinkChange;
 
 /// The position of the last occurrence of a text on the screen.
 #[track_caller]
-fn position(app: &mut App, part: &str) -> Input {
+fn position(app: &mut App, part: &str) -> Gesture {
     let shown = text(&drawn(app, 160, 40));
     let found = shown.lines().enumerate().filter_map(|(row, line)| Some((line[..line.rfind(part)?].chars().count(), row)));
     let (column, row) = found.last().unwrap_or_else(|| panic!("no {part} in\n{shown}"));
-    Input::Click { column: column as u16, row: row as u16 }
+    Input::Click { column: column as u16, row: row as u16 }.into()
 }
 
 #[track_caller]
-fn click(app: &mut App, part: &str) -> Option<UserCommand> {
+fn click(app: &mut App, part: &str) -> Option<RunCommand> {
     let click = position(app, part);
-    app.handle(&click)
+    app.respond(&click)
 }
 
 #[test]
@@ -30,7 +30,7 @@ fn hints_do_what_their_keys_do() {
     assert!(app.ui.location.shows(Overlay::Help));
     click(&mut app, "6 Chain");
     assert!(!app.ui.location.shows(Overlay::Help) && app.ui.view() == ViewId::Chain);
-    assert_eq!(click(&mut app, "q quit"), Some(UserCommand::Quit));
+    assert_eq!(click(&mut app, "q quit"), Some(UserCommand::Quit.into()));
 }
 
 #[test]
@@ -38,8 +38,8 @@ fn pop_up_is_filled_in_with_clicks() {
     let (mut clicked, mut typed) = (app(), app());
     let hint = position(&mut clicked, "l latency");
     // A double click does not reach the pop-up.
-    clicked.handle(&hint);
-    clicked.handle(&hint);
+    clicked.respond(&hint);
+    clicked.respond(&hint);
     click(&mut clicked, "6 Chain");
     click(&mut clicked, "▸");
     let command = click(&mut clicked, "Enter applies");
@@ -56,11 +56,11 @@ fn controls_are_those_of_the_view() {
     let mut app = app();
     let offered = |app: &App| ["kill", "cluster", "chain"].map(|name| app.actions().any(|action| action == name));
     assert_eq!(offered(&app), [true, false, true]);
-    app.trigger("kill");
+    app.respond(&Gesture::Action("kill".to_owned()));
     assert!(app.popup.is_some());
-    app.trigger("chain");
+    app.respond(&Gesture::Action("chain".to_owned()));
     assert_eq!(offered(&app), [false, true, false]);
-    app.trigger("kill");
+    app.respond(&Gesture::Action("kill".to_owned()));
     assert!(app.popup.is_none());
 }
 
@@ -69,9 +69,12 @@ fn command_does_not_confirm_an_open_pop_up() {
     let mut app = app();
     press(&mut app, "x");
     let delay = Fault::link(2, None, LinkChange::latency(Duration::from_millis(70)));
-    assert_eq!(app.run_command("latency n2 70ms 5s"), Some(UserCommand::inject(delay, Some(Duration::from_secs(5)))));
+    assert_eq!(
+        app.respond(&Gesture::Command("latency n2 70ms 5s".to_owned())),
+        Some(UserCommand::inject(delay, Some(Duration::from_secs(5))).into())
+    );
     assert!(app.popup.is_none());
-    assert!(app.run_command("nonsense").is_none() && app.notices.message.is_some());
+    assert!(app.respond(&Gesture::Command("nonsense".to_owned())).is_none() && app.notices.message.is_some());
 }
 
 #[test]

@@ -41,11 +41,11 @@ pub(super) fn check_slide_key(action: Action) {
     first.clock.mode = ClockMode::Paused;
     first.story[0].scene.pause = true;
     let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, first.clone());
-    app.set_snapshot(Arc::new(Snapshot { slide: 2, ..first }));
+    show(&mut app, Snapshot { slide: 2, ..first });
 
     let command = act(&mut app, action);
     match action {
-        Action::NextStep => assert_eq!(command, Some(UserCommand::Slide(3))),
+        Action::NextStep => assert_eq!(command, Some(UserCommand::Slide(3).into())),
         Action::PreviousStep => assert_eq!((command, app.shown().slide), (None, 1)),
         _ => assert!(app.is_autoplaying() && page(&mut app).lines().next().unwrap().contains("autoplay")),
     }
@@ -83,10 +83,10 @@ fn story_returns_to_the_stage_unless_the_user_has_left_it() {
         let (mut snapshot, mut app) = (usual(), app_with(ThemeName::Default, GlyphSet::Unicode, usual()));
         press(&mut app, keys);
         tell(&mut snapshot, Scene { view: view.map(str::to_owned), ..Scene::default() });
-        app.set_snapshot(Arc::new(snapshot.clone()));
+        show(&mut app, snapshot.clone());
         assert!(!is_on_stage(&mut app));
         tell(&mut snapshot, Scene { stage: vec![StagePanel::Chain], ..Scene::default() });
-        app.set_snapshot(Arc::new(snapshot));
+        show(&mut app, snapshot);
         assert_eq!(is_on_stage(&mut app), returns);
     }
 }
@@ -114,11 +114,11 @@ fn every_panel_fits_every_screen_and_has_only_ascii_where_it_must() {
 #[test]
 fn custom_protocol_opens_the_views_once() {
     let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, usual());
-    let with_protocol = Arc::new(Snapshot { sequence: Some(Default::default()), ..usual() });
-    app.set_snapshot(Arc::clone(&with_protocol));
+    let with_protocol = Snapshot { sequence: Some(Default::default()), ..usual() };
+    show(&mut app, with_protocol.clone());
     assert!(!is_on_stage(&mut app));
     press(&mut app, "V");
-    app.set_snapshot(with_protocol);
+    show(&mut app, with_protocol);
     assert!(is_on_stage(&mut app));
 }
 
@@ -194,9 +194,9 @@ fn story_goes_on_beyond_its_listed_scenes() {
     for _ in 0..MOMENTS {
         run.apply(0, RunEvent::Scene(Scene::default()));
     }
-    let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, Snapshot::clone(&run.snapshot(0)));
+    let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, run.run_snapshot(0));
 
     run.apply(1, RunEvent::Scene(Scene { select: Some(1), ..Scene::default() }));
-    app.set_snapshot(run.snapshot(1));
+    show(&mut app, run.run_snapshot(1));
     assert_eq!(app.ui.node, 1);
 }

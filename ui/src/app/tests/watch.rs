@@ -9,7 +9,7 @@ use rumormill_scenario::testing::run::{Run, id};
 use std::time::Duration;
 
 /// Twenty minutes in which carol has crashed, alice has banned a peer, visitors have come and gone, and bob has fallen silent.
-fn watched() -> Snapshot {
+fn watched() -> RunSnapshot {
     let mut run = Run::of_kind(RunKind::Watch, &["alice", "bob", "carol"], 1_700_000_000);
     (0..2).for_each(|node| run.started(0, node, 0));
     let peer = NamedPeer { id: id(9), name: "mallory".to_owned() };
@@ -25,7 +25,7 @@ fn watched() -> Snapshot {
     }
     run.traffic(1_188_000, 1, &[]);
     run.apply(1_192_000, RunEvent::Silent { node: 1, reason: "no answer within 3 s".to_owned() });
-    Arc::unwrap_or_clone(run.snapshot(1_200_000))
+    run.run_snapshot(1_200_000)
 }
 
 #[test]
@@ -45,7 +45,7 @@ fn node_that_crashed_before_anybody_watched_has_no_zeros() {
     let mut run = Run::of_kind(RunKind::Watch, &["ben"], 1_700_000_000);
     let incidents = [Happening::Started, Happening::Crashed].map(|what| Incident { at: run.now(0), what }).into();
     run.apply(1_000, RunEvent::Offline { node: 0, id: id(0), address: ([127, 0, 0, 1], 8080).into(), incidents });
-    let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, Arc::unwrap_or_clone(run.snapshot(2_000)));
+    let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, run.run_snapshot(2_000));
 
     for view in ViewId::ALL {
         press(&mut app, &view.digit().to_string());
@@ -78,7 +78,7 @@ fn log_has_no_generated_payments_and_one_warning_for_an_address_that_keeps_faili
         run.event(second * 1_000, 0, Event::TransactionAccepted { id: transaction(second), from: None });
     }
 
-    let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, Arc::unwrap_or_clone(run.snapshot(10_000)));
+    let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, run.run_snapshot(10_000));
     press(&mut app, "8");
     let page = text(&drawn(&mut app, 130, 40));
     assert_eq!(["trying again", "submitted"].map(|text| page.matches(text).count()), [1, 0], "{page}");

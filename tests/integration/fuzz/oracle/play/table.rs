@@ -11,7 +11,7 @@ use rumormill_scenario::{
     BUILT_IN, Backend, CommandRequest, NodeAction, NodeFactory, Plan, Preset, Readers, RunListener, RunSettings, Scenario,
     ScenarioRunner, SimulationBackend, Speed, supported_controls,
 };
-use rumormill_ui::{App, Gesture, Input, Key, KeyCode, Options};
+use rumormill_ui::{App, Gesture, Input, Key, KeyCode, Options, Switching};
 use std::cell::RefCell;
 use std::net::SocketAddr;
 use std::sync::{Arc, Mutex};
@@ -63,6 +63,7 @@ pub(super) fn play(seed: u64, (columns, rows): (u16, u16), game: impl FnOnce(&mu
 
     let size = Rect::new(0, 0, columns, rows);
     let mut table = Table { truth: &truth, app: App::new(Options::default()), shown: Arc::default(), runner, audience, size };
+    table.app.set_switching(Switching::Allowed);
     table.pass(Duration::from_secs(40));
     game(&mut table);
 }
@@ -76,8 +77,9 @@ impl Table<'_> {
             self.runner.turn();
         }
 
-        self.shown = self.audience.0.lock().unwrap().snapshot(self.truth.borrow().start_time() + until);
-        self.app.set_snapshot(Arc::clone(&self.shown));
+        let run = self.audience.0.lock().unwrap().run_snapshot(self.truth.borrow().start_time() + until);
+        self.shown = Arc::clone(&run.snapshot);
+        self.app.set_run_snapshot(run);
         self.app.animate(time);
     }
 

@@ -1,0 +1,90 @@
+//! Drives the dashboard through the same entry points as the program. Only the tests in `compat` use those of earlier releases.
+
+use super::*;
+use rumormill_scenario::Preset;
+use rumormill_scenario::state::model::{EventGroup, Past, RunKind, SyncDetails};
+use rumormill_scenario::testing::played::played_preset;
+
+/// What a test can show: the state of a run, or a snapshot that it has made up.
+pub(super) trait Sample: Clone {
+    fn into_run(self) -> RunSnapshot;
+}
+
+impl Sample for RunSnapshot {
+    fn into_run(self) -> RunSnapshot {
+        self
+    }
+}
+
+/// A run always supplies a past and sync details. Without them, the panels would draw their fallbacks for older programs.
+impl Sample for Snapshot {
+    fn into_run(self) -> RunSnapshot {
+        let mut run = RunSnapshot::from(Arc::new(self));
+        run.pasts = run.networks().map(past_of).collect();
+
+        let running = run.networks().flat_map(|network| &network.nodes).filter(|node| node.is_running());
+        run.sync_details = Arc::new(running.map(|node| (node.index, SyncDetails::default())).collect());
+        run
+    }
+}
+
+fn past_of(network: &Snapshot) -> Past {
+    let mut past = Past::default();
+    past.network.clone_from(&network.network);
+    past.events = network.events.iter().cloned().map(EventGroup::from).collect();
+    past
+}
+
+/// A built-in preset at a moment of its simulation.
+pub(super) fn played(name: &str, until: Duration) -> RunSnapshot {
+    played_preset(&Preset::find(name).unwrap(), until)
+}
+
+/// Lets a test change a run's snapshot without losing its other facts.
+pub(super) fn edit(run: &mut RunSnapshot) -> &mut Snapshot {
+    Arc::make_mut(&mut run.snapshot)
+}
+
+/// Returns whether the screen changes.
+pub(super) fn show(app: &mut App, sample: impl Sample) -> bool {
+    app.set_run_snapshot(sample.into_run())
+}
+
+pub(super) fn app_with(theme: ThemeName, glyphs: GlyphSet, sample: impl Sample) -> App {
+    let run = sample.into_run();
+    let mut app = App::new(options(theme, glyphs));
+
+    let is_live_cluster = run.kind == RunKind::Experiment && run.seed.is_some() && run.recording.is_none();
+    if is_live_cluster {
+        app.set_switching(Switching::Allowed);
+    }
+
+    app.set_run_snapshot(run);
+    app
+}
+
+/// Presses keys, with a line feed for Enter, and returns the command of the last one.
+pub(super) fn press(app: &mut App, keys: &str) -> Option<RunCommand> {
+    let mut command = None;
+    for character in keys.chars() {
+        let code = if character == '\n' { KeyCode::Enter } else { KeyCode::Char(character) };
+        command = press_code(app, code);
+    }
+    command
+}
+
+pub(super) fn press_code(app: &mut App, code: KeyCode) -> Option<RunCommand> {
+    app.respond(&Input::Key(Key { code, control: false }).into())
+}
+
+/// Presses the first key of an action and returns its command.
+pub(super) fn act(app: &mut App, action: Action) -> Option<RunCommand> {
+    let mode = app.input_mode();
+    let mut enabled = app.keys.bindings().iter().filter(|binding| binding.is_enabled(mode, &app.ui.snapshot));
+    let Some(binding) = enabled.find(|binding| binding.action == action) else {
+        panic!("{action:?} has no key in {mode:?}");
+    };
+
+    let key = binding.keys[0];
+    app.respond(&Input::Key(key).into())
+}
