@@ -13,7 +13,7 @@ use rumormill_node::store::{AddressFile, DataDirectory, DiskStore, Store, identi
 use rumormill_node::wire::decode;
 use rumormill_node::wire::limits::{FRAME_HEADER, LENGTH_BYTES};
 use rumormill_scenario::recording::Player;
-use rumormill_scenario::state::model::{Glossary, LogLevel, Snapshot};
+use rumormill_scenario::state::model::{Glossary, LogLevel, RelayKind, Snapshot};
 use rumormill_scenario::{Plan, Preset};
 use serde_json::{Value, json};
 use std::fs::{self, File};
@@ -328,10 +328,9 @@ fn cluster_resumes_with_its_nodes_links_chain_and_payments() {
     assert_eq!(output_of(home, "balance --wallet wallet --node lab/n3"), "85.99\n");
 }
 
-/// Restores a cluster of `5eca01ca`, and has it choose free ports.
-fn restore_on_free_ports(home: &Path, name: &str) {
-    assert_eq!(restore(&released("5eca01ca").join(name), &home.join(name)), 6);
-    edit_description(&home.join(name), |file| {
+/// Has a restored cluster choose free ports.
+fn forget_ports(directory: &Path) {
+    edit_description(directory, |file| {
         file["first_port"] = Value::Null;
         for node in file["network"]["nodes"].as_array_mut().unwrap() {
             node["port"] = Value::Null;
@@ -350,7 +349,8 @@ fn cluster_its_copy_and_its_guest_resume_with_their_own_chains() {
         ("cluster", 7, "0002db0fa3c0985707e9a7e15d6b9600920b0750913f8fecaad776cbfe721647", "87.49\n"),
         ("copy", 8, "0006315dad6df610c3d3953ce4977c642d433c07f2a280c1abd0074db62e4846", "56.47\n"),
     ] {
-        restore_on_free_ports(home, name);
+        assert_eq!(restore(&released("5eca01ca").join(name), &home.join(name)), 6);
+        forget_ports(&home.join(name));
         let checked = output_of(home, &format!("store check {name}"));
         assert_eq!(checked.matches(&format!("up to height {height}")).count(), 3, "{checked}");
 
@@ -373,13 +373,13 @@ fn cluster_its_copy_and_its_guest_resume_with_their_own_chains() {
     assert_eq!(output_of(home, "balance --wallet wallet --node guest"), "86.48\n");
 
     assert_apart(home, "guest", "copy/n1");
-    stop_and_check_journal(home, "guest");
+    stop_and_check_journal(home, "5eca01ca", "guest");
 }
 
-/// Stops a node of `5eca01ca`. It rewrites its whole journal, so a line that it can't read would be missing.
-fn stop_and_check_journal(home: &Path, name: &str) {
+/// Stops a node of a release. It rewrites its whole journal, so a line that it can't read would be missing.
+fn stop_and_check_journal(home: &Path, release: &str, name: &str) {
     output_of(home, &format!("stop {name}"));
-    let earlier = fs::read_to_string(released("5eca01ca").join(name).join("journal.jsonl")).unwrap();
+    let earlier = fs::read_to_string(released(release).join(name).join("journal.jsonl")).unwrap();
     let journal = fs::read_to_string(home.join(name).join("journal.jsonl")).unwrap();
     assert!(journal.starts_with(&earlier), "{journal}");
     assert!(journal.len() > earlier.len(), "this run is not in the journal");
@@ -409,7 +409,52 @@ fn pruned_store_continues_and_mines_its_pending_payment() {
 
     output_of(home, "rpc mining_mine --node node");
     assert_eq!(output_of(home, "balance --wallet wallet --node node"), "98.99\n");
-    stop_and_check_journal(home, "node");
+    stop_and_check_journal(home, "5eca01ca", "node");
+}
+
+#[test]
+fn stores_after_a_deep_reorg_and_a_snapshot_join_mine_their_pending_payments() {
+    let home = tempfile::tempdir().unwrap();
+    let home = home.path();
+    copy_key(&released("ada31713/wallet-plain"), &home.join("wallet"));
+
+    for (name, id, addresses, blocks) in [("node", "2e5150b7", 2, 374), ("joined", "40f2ef02", 1, 234)] {
+        assert_eq!(restore(&released("ada31713").join(name), &home.join(name)), addresses);
+        let checked = DiskStore::open(&home.join(name), &ChainSpec::lab()).unwrap().check(|_, _| {}).unwrap();
+        assert_eq!(checked.blocks, blocks, "{name}");
+        assert_eq!(checked.missing, 256, "{name}");
+
+        let _node = start_in(home, &format!("node 0 --data-dir {name} --no-mine"));
+        let status = result_when(home, &format!("node_status --node {name}"), |status| status["height"] == 490);
+        assert!(status["id"].as_str().unwrap().starts_with(id), "{status}");
+        assert_eq!(status["tip"], "0022a85a1d823f323dafd8a7dfa0f66d60f136703febbd7508b465424e4a7c61");
+
+        let balance = format!("balance --wallet wallet --node {name}");
+        assert_eq!(output_of(home, &balance), "100.00\n");
+        output_of(home, &format!("rpc mining_mine --node {name}"));
+        assert_eq!(output_of(home, &balance), "86.48\n");
+        stop_and_check_journal(home, "ada31713", name);
+    }
+}
+
+#[test]
+fn cluster_that_stopped_during_a_ban_resumes_with_all_its_links() {
+    let home = tempfile::tempdir().unwrap();
+    let home = home.path();
+    copy_key(&released("ada31713/wallet-plain"), &home.join("wallet"));
+    assert_eq!(restore(&released("ada31713/cluster"), &home.join("lab")), 4);
+    forget_ports(&home.join("lab"));
+
+    let _cluster = up(home, "lab", "");
+    for (node, id, peers) in [("n0", "0390b9c8", 1), ("n1", "4f6ce50d", 2), ("n2", "2f0d84ba", 1)] {
+        let status = result_when(home, &format!("node_status --node lab/{node}"), |status| status["peers"] == peers);
+        assert!(status["id"].as_str().unwrap().starts_with(id), "{status}");
+        assert_eq!(status["tip"], "0000097c6358c3f564478a796f1ba72c74be16b52491ca175254c67f4eb58cb1", "{node}");
+    }
+
+    assert_eq!(output_of(home, "balance --wallet wallet --node lab/n0"), "100.00\n");
+    output_of(home, "rpc mining_mine --node lab/n0");
+    assert_eq!(output_of(home, "balance --wallet wallet --node lab/n0"), "98.99\n");
 }
 
 #[test]
@@ -430,6 +475,7 @@ fn wallets_have_the_same_accounts() {
         ("2ce8f7ea/wallet-plain", "c68a7d6c"),
         ("f7991058/wallet-plain", "f68511e3"),
         ("5eca01ca/wallet-plain", "7cb0bad8"),
+        ("ada31713/wallet-plain", "233072e5"),
     ] {
         let wallet = directory.path().join(account);
         copy_key(&released(name), &wallet);
@@ -533,6 +579,20 @@ fn recordings_of_demos_and_of_a_pruned_node_end_as_their_runs_did() {
     assert!(!watched.lacks_history);
     assert_eq!(watched.height, 400);
     assert_eq!(watched.peers.len(), 1);
+}
+
+#[test]
+fn recordings_that_the_program_compressed_keep_their_misbehavior_rumors_and_nodes() {
+    let misbehavior = released("ada31713/misbehave.jsonl.gz");
+    let output = succeed(rumormill(), &["replay", misbehavior.to_str().unwrap(), "--headless", "--speed", "100x"]);
+    assert!(output.contains("n1 banned n2"), "{output}");
+
+    let relays = end_of(&released("ada31713/rumors.jsonl.gz")).relays;
+    assert_eq!(relays.iter().filter(|relay| relay.kind == RelayKind::Message).count(), 15);
+
+    let watched = end_of(&released("ada31713/watch.jsonl.gz")).nodes;
+    let heights: Vec<_> = watched.iter().map(|node| (node.name.as_str(), node.height)).collect();
+    assert_eq!(heights, [("alice", 490), ("bob", 490)]);
 }
 
 #[test]

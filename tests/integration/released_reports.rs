@@ -3,7 +3,7 @@
 use crate::common::released::{files_ending_with, released, since};
 use crate::common::{rumormill, run};
 use rumormill_node::proto::Event;
-use rumormill_scenario::report::{RankedMember, from_json, sort_columns, to_csv};
+use rumormill_scenario::report::{RankedMember, from_full_json, from_json, sort_columns, to_csv};
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
 use std::fs;
@@ -63,7 +63,7 @@ fn reports_have_all_fields_of_earlier_releases() {
         let name = path.display();
         let mut earlier = fields(&read(&path), "");
         // These need a protocol. `csv_files_keep_their_columns` has them.
-        earlier.retain(|(path, _)| !path.starts_with("/figures/values/") && path != "/failure");
+        earlier.retain(|(path, _)| !path.starts_with("/figures/values/") && !path.starts_with("/protocol/") && path != "/failure");
         assert!(earlier.len() > 70, "{name}: {earlier:?}");
         assert_eq!(earlier.difference(&today).collect::<Vec<_>>(), Vec::<&(String, &str)>::new(), "{name}");
     }
@@ -73,7 +73,10 @@ fn reports_have_all_fields_of_earlier_releases() {
 fn reports_of_earlier_releases_are_read_whole() {
     for path in files_ending_with(REPORT) {
         let name = path.display();
-        let runs = from_json(&fs::read_to_string(&path).unwrap()).unwrap();
+        let text = fs::read_to_string(&path).unwrap();
+        let runs = from_full_json(&text, |report| report).unwrap();
+        assert_eq!(json!(from_json(&text).unwrap()[0]), json!(runs[0].run), "{name}");
+
         let (file, again) = (read(&path), json!(runs[0]));
         assert!(fields(&file, "").is_subset(&fields(&again, "")), "{name}");
         for (field, value) in file.as_object().unwrap().iter().filter(|(field, _)| *field != "figures") {

@@ -33,6 +33,7 @@ const RELEASED: &[&str] = &[
     events_finalized events_protocol_failed events_protocol_message failure",
     "events_next_block events_peer_messages events_peer_tip nothing_checked drawn",
     "bans_first_us events_delivery",
+    "events_misbehaving protocol_messages protocol_bytes protocol_coverage protocol_duplicates",
 ];
 
 /// Sorts columns by the release that added them, with those of no release last. The columns of one release keep their order.
