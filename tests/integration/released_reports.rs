@@ -63,7 +63,8 @@ fn reports_have_all_fields_of_earlier_releases() {
         let name = path.display();
         let mut earlier = fields(&read(&path), "");
         // These need a protocol. `csv_files_keep_their_columns` has them.
-        earlier.retain(|(path, _)| !path.starts_with("/figures/values/") && !path.starts_with("/protocol/") && path != "/failure");
+        earlier
+            .retain(|(path, _)| !path.starts_with("/figures/values/") && !path.starts_with("/protocol/") && path != "/failure");
         assert!(earlier.len() > 70, "{name}: {earlier:?}");
         assert_eq!(earlier.difference(&today).collect::<Vec<_>>(), Vec::<&(String, &str)>::new(), "{name}");
     }

@@ -3,7 +3,7 @@
 
 use super::document::{Checker, SpannedValue};
 use super::names::NodeNames;
-use crate::preset::format::schema::{DEFAULT_IN_WORDS, Variant, derived_schema, names};
+use crate::preset::format::schema::{DEFAULT_IN_WORDS, Variant, names, tuning_schema};
 use crate::preset::model::tuning::Tuning;
 use crate::values::toml_errors::Report;
 use crate::values::units::Unit;
@@ -26,7 +26,7 @@ pub struct SharedKey {
 impl SharedKey {
     pub fn all() -> impl Iterator<Item = Self> {
         SHARED_TABLES.into_iter().flat_map(|table| {
-            let properties = derived_schema()["properties"].get(table).map(Variant).into_iter().flat_map(Variant::properties);
+            let properties = tuning_schema()["properties"].get(table).map(Variant).into_iter().flat_map(Variant::properties);
             properties.map(move |(key, schema)| Self { table, key, schema })
         })
     }

@@ -1,8 +1,10 @@
 //! The JSON schema of preset files, derived from the types in [`file_format`](crate::preset::model::file_format). Editors complete and check with it, and so
 //! do [`check`](crate::preset::check) and [`write`](super::write).
 
+use crate::preset::model::tuning::Tuning;
 use crate::preset::{DRAW_TABLE, Preset};
 use crate::values::units::Unit;
+use schemars::JsonSchema;
 use schemars::generate::SchemaSettings;
 use serde_json::{Map, Value, json};
 use std::sync::LazyLock;
@@ -10,7 +12,14 @@ use std::sync::LazyLock;
 /// The JSON schema of preset files.
 pub fn schema() -> &'static Value {
     static SCHEMA: LazyLock<Value> = LazyLock::new(|| {
-        let mut schema = derived_schema().clone();
+        let mut schema = derive::<Preset>();
+        schema["title"] = json!("Rumormill preset");
+        // No type has this table, because its keys depend on the rest of the file.
+        schema["properties"][DRAW_TABLE] = json!({
+            "description": "Values that each seed draws from a list. The keys are paths, as for `--set`.",
+            "type": "object",
+            "additionalProperties": true,
+        });
         mention_defaults(&mut schema);
         schema
     });
@@ -31,22 +40,19 @@ fn mention_defaults(schema: &mut Value) {
     object.values_mut().for_each(mention_defaults);
 }
 
-/// The schema in which the meaning of each key and its default are still apart.
-pub(crate) fn derived_schema() -> &'static Value {
-    static SCHEMA: LazyLock<Value> = LazyLock::new(|| {
-        let settings = SchemaSettings::draft2020_12().with(|settings| settings.inline_subschemas = true);
-        let mut schema = settings.into_generator().into_root_schema_for::<Preset>().to_value();
-        schema["title"] = json!("Rumormill preset");
-        simplify(&mut schema);
-        // No type has this table, because its keys depend on the rest of the file.
-        schema["properties"][DRAW_TABLE] = json!({
-            "description": "Values that each seed draws from a list. The keys are paths, as for `--set`.",
-            "type": "object",
-            "additionalProperties": true,
-        });
-        schema
-    });
+/// The schema of the tables that presets share with single nodes. The meaning of each key and its default are still apart.
+///
+/// Every start of the program needs it for its options, and deriving the schema of a whole preset would take most of that start.
+pub(crate) fn tuning_schema() -> &'static Value {
+    static SCHEMA: LazyLock<Value> = LazyLock::new(derive::<Tuning>);
     &SCHEMA
+}
+
+fn derive<T: JsonSchema>() -> Value {
+    let settings = SchemaSettings::draft2020_12().with(|settings| settings.inline_subschemas = true);
+    let mut schema = settings.into_generator().into_root_schema_for::<T>().to_value();
+    simplify(&mut schema);
+    schema
 }
 
 /// The part for the fault of an entry in the timeline.
