@@ -81,10 +81,13 @@ fn accept(line: &str) -> Result<bool, Box<dyn std::error::Error>> {
 fn commands_in_the_guide_and_lessons_of_every_release_are_accepted() {
     let read =
         |path: &str| std::fs::read_to_string(format!("{}/tests/fixtures/released/{path}", env!("CARGO_MANIFEST_DIR"))).unwrap();
+    // Most commands are in several releases.
+    let mut accepted = std::collections::BTreeMap::new();
     for release in read("releases.txt").lines() {
         let mut has_preset = false;
         for line in read(&format!("{release}/guide-commands.txt")).lines() {
-            has_preset |= accept(line).unwrap_or_else(|error| panic!("{release}: rumormill {line}\n{error}"));
+            let result = accepted.entry(line.to_owned()).or_insert_with(|| accept(line));
+            has_preset |= result.as_ref().unwrap_or_else(|error| panic!("{release}: rumormill {line}\n{error}"));
         }
         assert!(has_preset, "{release}");
     }

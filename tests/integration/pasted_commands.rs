@@ -143,17 +143,7 @@ fn examples(page: &str) -> Vec<&str> {
 }
 
 #[test]
-fn help_points_to_no_file_that_an_installed_program_lacks() {
-    for path in command_paths(&Arguments::command(), &[]) {
-        let mut help = rumormill();
-        help.args(&path).arg("--help");
-        let page = run(help).1;
-        assert!(page.contains("Usage:") && !page.contains("docs/") && !page.contains(".md"), "{path:?}: {page}");
-    }
-}
-
-#[test]
-fn examples_in_the_help_are_whole_commands_at_80_columns() {
+fn help_has_whole_examples_at_80_columns_and_points_to_no_missing_file() {
     let mut commands = Vec::new();
     for path in command_paths(&Arguments::command(), &[]) {
         let [narrow, wide] = ["80", "500"].map(|columns| {
@@ -163,6 +153,10 @@ fn examples_in_the_help_are_whole_commands_at_80_columns() {
         });
         let place = format!("rumormill {} --help", path.join(" "));
         assert_eq!(examples(&narrow), examples(&wide), "{place}: a line is broken");
+        assert!(wide.contains("Usage:"), "{place}: {wide}");
+        for file in ["docs/", ".md"] {
+            assert!(!wide.contains(file), "{place} points to a file that an installed program lacks: {wide}");
+        }
 
         for example in examples(&narrow) {
             let words = shell_words::split(example).unwrap();

@@ -14,6 +14,18 @@ const BEGINNING: Duration = Duration::from_secs(12);
 /// `chaos` leaves its checks to a protocol. This one holds only if its faults end in time.
 const CALM_AFTER_CHAOS: &str = "expect = [{ what = 'connected', at_least = 2, from = '40s' }]";
 
+/// These notice a change that alters what the nodes do, or when. If yours is meant to, pin the new hashes in the same commit.
+const TRACE_HASHES: [(&str, &str); 5] = [
+    ("hello", "f046b9f20e62ab507217fadc3deb84b5893d4c229ab84c929a747d80c4ab7814"),
+    ("partition-heal", "e026485b855c6fd2586999a63157eb18a35c986f592ce9d72d76cadc9e26827a"),
+    ("double-spend", "a20fbc41db4524fbed48b7772bde361d9b39d08176a703e63fa91fdb457f121f"),
+    ("churn", "432b59e6ddacbed0607ffdd9aab94ea48d68e4dc74065218535c212db35cf002"),
+    ("chaos", "c84111723641a7e2b9f536c11edef3b11f0aaa24fcc05462effaabf3efc647d1"),
+];
+
+/// Other math libraries give other runs.
+const HASHES_APPLY: bool = cfg!(all(target_os = "linux", target_arch = "x86_64", target_env = "gnu"));
+
 /// Runs a preset. Also returns a hash of all events of its beginning.
 fn run(preset: &Preset, duration: Option<Duration>) -> (Outcome, ExpectationChecker, u64) {
     let plan = Plan::new(preset);
@@ -49,7 +61,12 @@ fn meets_expectations(preset: &Preset) -> (Outcome, ExpectationChecker, u64) {
 fn check_preset(name: &str, changes: &[&str]) {
     let changes: Vec<_> = changes.iter().map(|change| (*change).to_owned()).collect();
     let preset = Preset::find_with(name, &changes).unwrap_or_else(|error| panic!("{error}"));
-    let (.., first) = meets_expectations(&preset);
+    let (outcome, _, first) = meets_expectations(&preset);
+
+    if HASHES_APPLY && let Some((_, hash)) = TRACE_HASHES.iter().find(|(pinned, _)| *pinned == name) {
+        assert_eq!(outcome.trace_hash.unwrap().to_string(), *hash, "{name}");
+    }
+
     let (.., second) = run(&preset, Some(BEGINNING));
     assert_eq!(first, second, "{name}: the events of two runs differ");
 }
@@ -123,24 +140,4 @@ fn every_built_in_preset_is_tested() {
         assert!(TESTED.contains(name), "{name} is built in but not tested: add a line to `presets!`");
     }
     assert_eq!(TESTED.len(), BUILT_IN.len());
-}
-
-/// Notices a change that alters what the nodes do, or when. If yours is meant to, pin the new hashes in the same commit.
-#[test]
-#[cfg_attr(
-    not(all(target_os = "linux", target_arch = "x86_64", target_env = "gnu")),
-    ignore = "other math libraries give other runs"
-)]
-fn presets_keep_their_trace_hashes() {
-    let pinned = [
-        ("hello", "f046b9f20e62ab507217fadc3deb84b5893d4c229ab84c929a747d80c4ab7814"),
-        ("partition-heal", "e026485b855c6fd2586999a63157eb18a35c986f592ce9d72d76cadc9e26827a"),
-        ("double-spend", "a20fbc41db4524fbed48b7772bde361d9b39d08176a703e63fa91fdb457f121f"),
-        ("churn", "432b59e6ddacbed0607ffdd9aab94ea48d68e4dc74065218535c212db35cf002"),
-        ("chaos", "c84111723641a7e2b9f536c11edef3b11f0aaa24fcc05462effaabf3efc647d1"),
-    ];
-    for (name, hash) in pinned {
-        let (outcome, ..) = run(&Preset::find(name).unwrap(), None);
-        assert_eq!(outcome.trace_hash.unwrap().to_string(), hash, "{name}");
-    }
 }

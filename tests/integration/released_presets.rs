@@ -3,15 +3,29 @@
 use crate::common::released::{released, since};
 use crate::common::{rumormill, run};
 use rumormill_scenario::Preset;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use toml::{Table, Value};
+
+/// Each text that a preset has had, with the first release that had it.
+type Versions = BTreeMap<String, &'static str>;
+
+/// The built-in presets by name. Most stay the same from one release to the next, and need checking only once.
+fn versions_since(first: &str) -> BTreeMap<String, Versions> {
+    let mut presets: BTreeMap<String, Versions> = BTreeMap::new();
+    for (release, names) in since(first, "built-in.txt") {
+        for name in names.lines() {
+            let text = std::fs::read_to_string(released(&format!("{release}/presets/{name}.toml"))).unwrap();
+            presets.entry(name.to_owned()).or_default().entry(text).or_insert(release);
+        }
+    }
+    presets
+}
 
 /// Calls `check` with the release, the name and the content of each built-in preset.
 fn for_each_preset(mut check: impl FnMut(&str, &str, Value)) {
-    for (release, names) in since("4b1b7f4a", "built-in.txt") {
-        for name in names.lines() {
-            let text = std::fs::read_to_string(released(&format!("{release}/presets/{name}.toml"))).unwrap();
-            check(release, name, text.parse::<Table>().unwrap().into());
+    for (name, versions) in versions_since("4b1b7f4a") {
+        for (text, release) in versions {
+            check(release, &name, text.parse::<Table>().unwrap().into());
         }
     }
 }
@@ -99,26 +113,26 @@ fn released_presets_keep_their_nodes_faults_and_expectations() {
 
 #[test]
 fn changes_that_fit_the_preset_of_a_release_are_still_accepted() {
-    for (release, names) in since("2ce8f7ea", "built-in.txt") {
-        for name in names.lines() {
-            let earlier = std::fs::read_to_string(released(&format!("{release}/presets/{name}.toml"))).unwrap();
-            if earlier == Preset::text(name).unwrap() {
-                continue;
-            }
-            for change in [
-                "duration = '3s'",
-                "duration = '1m'",
-                "nodes.count = 2",
-                "nodes.count = 4",
-                "adversary = []",
-                "adversary.nodes = 'n1, n10'",
-                "nodes.group = [{ name = 'colluders', count = 10 }, { name = 'rest', count = 20 }]",
-            ] {
-                let changes = [change.to_owned(), "expect = []".to_owned()];
-                for changes in [&changes[..1], &changes] {
-                    if Preset::parse_with(name, &earlier, changes).is_ok() {
-                        Preset::find_with(name, changes).unwrap_or_else(|error| panic!("{release}, {changes:?}: {error}"));
-                    }
+    for (name, mut versions) in versions_since("2ce8f7ea") {
+        versions.remove(&Preset::text(&name).unwrap());
+        if versions.is_empty() {
+            continue;
+        }
+
+        for change in [
+            "duration = '3s'",
+            "duration = '1m'",
+            "nodes.count = 2",
+            "nodes.count = 4",
+            "adversary = []",
+            "adversary.nodes = 'n1, n10'",
+            "nodes.group = [{ name = 'colluders', count = 10 }, { name = 'rest', count = 20 }]",
+        ] {
+            let changes = [change.to_owned(), "expect = []".to_owned()];
+            for changes in [&changes[..1], &changes] {
+                let Err(error) = Preset::find_with(&name, changes) else { continue };
+                for (earlier, release) in &versions {
+                    assert!(Preset::parse_with(&name, earlier, changes).is_err(), "{release}, {changes:?}: {error}");
                 }
             }
         }

@@ -5,7 +5,7 @@ use crate::common::{rumormill, run};
 use rumormill_node::proto::Event;
 use rumormill_scenario::report::{RankedMember, from_full_json, from_json, sort_columns, to_csv};
 use serde_json::{Value, json};
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::Path;
 use tempfile::TempDir;
@@ -92,14 +92,20 @@ fn reports_of_earlier_releases_are_read_whole() {
     assert_eq!(row.split_whitespace().nth(5), Some("--"), "the first release did not measure it: {table}");
 }
 
+/// The file that a command line writes.
+fn csv_of(line: &str) -> String {
+    let directory = run_in_copy(line);
+    let mut paths = fs::read_dir(directory.path()).unwrap().map(|file| file.unwrap().path());
+    fs::read_to_string(paths.find(|path| path.extension().is_some_and(|it| it == "csv")).unwrap()).unwrap()
+}
+
 #[test]
 fn csv_files_keep_their_columns() {
+    let mut files = BTreeMap::new();
     for (release, text) in since("2ce8f7ea", "csv-headers.txt") {
         for block in text.split("$ ").skip(1).filter(|block| cfg!(unix) || !block.contains("--protocol")) {
             let (line, headers) = block.split_once('\n').unwrap();
-            let directory = run_in_copy(line);
-            let mut paths = fs::read_dir(directory.path()).unwrap().map(|file| file.unwrap().path());
-            let file = fs::read_to_string(paths.find(|path| path.extension().is_some_and(|it| it == "csv")).unwrap()).unwrap();
+            let file = files.entry(line.to_owned()).or_insert_with(|| csv_of(line));
             let mut tables = file.split("\n\n");
             for header in headers.lines() {
                 let mut earlier: Vec<_> = header.split(',').collect();

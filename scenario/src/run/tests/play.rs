@@ -1,7 +1,7 @@
 //! What a user can do to a running cluster beyond the faults of a preset.
 
 use crate::limits::MAX_MISCONDUCT;
-use crate::preset::{BUILT_IN, DoubleSpend, Fault, Plan, Preset};
+use crate::preset::{DoubleSpend, Fault, Plan, Preset};
 use crate::recording::{Player, Reader};
 use crate::run::save::MAX_NAME;
 use crate::run::{CommandRequest, LiveSimulation, Readers, RunSettings, Scenario, SocketBackend};
@@ -15,9 +15,9 @@ use strum::VariantArray;
 
 const SECOND: Duration = Duration::from_secs(1);
 
+/// Its blocks come as often as usual, for a twentieth of the hashing.
 fn ring() -> Preset {
-    let (name, text) = BUILT_IN.iter().find(|(name, _)| *name == "ring-8").unwrap();
-    Preset::parse(name, text).unwrap()
+    Preset::find_with("ring-8", &["nodes.mining.tries_per_second = 100".to_owned()]).unwrap()
 }
 
 /// The default cluster in a simulation.

@@ -8,8 +8,8 @@ use rumormill_scenario::preset::EngineKind;
 use rumormill_scenario::state::model::{Misconduct, Snapshot};
 use rumormill_scenario::state::{RunEvent, RunInfo, RunState};
 use rumormill_scenario::{
-    BUILT_IN, Backend, CommandRequest, NodeAction, NodeFactory, Plan, Preset, Readers, RunListener, RunSettings, Scenario,
-    ScenarioRunner, SimulationBackend, Speed, supported_controls,
+    Backend, CommandRequest, NodeAction, NodeFactory, Plan, Preset, Readers, RunListener, RunSettings, Scenario, ScenarioRunner,
+    SimulationBackend, Speed, supported_controls,
 };
 use rumormill_ui::{App, Gesture, Input, Key, KeyCode, Options, Switching};
 use std::cell::RefCell;
@@ -39,8 +39,9 @@ pub(super) struct Table<'a> {
 
 /// Plays on a screen of this size, once the nodes have a few blocks.
 pub(super) fn play(seed: u64, (columns, rows): (u16, u16), game: impl FnOnce(&mut Table<'_>)) {
-    let (name, text) = BUILT_IN.iter().find(|(name, _)| *name == "ring-8").unwrap();
-    let preset = Preset::parse(name, text).unwrap().with_seed(seed).unwrap();
+    // The blocks come as often, for a twentieth of the hashing.
+    let changes = ["nodes.mining.tries_per_second = 100".to_owned()];
+    let preset = Preset::find_with("ring-8", &changes).unwrap().with_seed(seed).unwrap();
     let truth = RefCell::new(SimulationBackend::new(&NodeFactory::new(&preset, None)));
     let mut backend = Shared(&truth);
 
