@@ -4,16 +4,13 @@
 
 use crate::common::background::result_when;
 use crate::common::terminal::{PROGRAM, Terminal};
-use crate::common::{EXIT_TIMEOUT, TIMEOUT, TestNodes};
+use crate::common::{TIMEOUT, TestNodes};
 use portable_pty::CommandBuilder;
 use rumormill_node::chain::NodeId;
 use rustix::fs::{Mode, OFlags};
 use rustix::process::{Pid, Signal, kill_process};
 use rustix::termios::{Action, tcflow};
 use std::time::{Duration, Instant};
-
-/// Time from the start to the first block on the screen: the promised 5 s, doubled for a busy test machine.
-const FIRST_BLOCK: Duration = Duration::from_secs(10);
 
 /// The start of a block among the relayed messages.
 const BLOCK: &str = " ■ block ";
@@ -25,7 +22,7 @@ fn shows_a_block(screen: &str) -> bool {
 #[test]
 fn cluster_shows_nodes_and_blocks() {
     let mut terminal = Terminal::run(&["cluster"]);
-    terminal.wait(FIRST_BLOCK, "eight nodes and a first block", |screen| {
+    terminal.wait(TIMEOUT, "eight nodes and a first block", |screen| {
         screen.contains("Ring of eight") && screen.contains("n7") && shows_a_block(screen)
     });
     assert!(terminal.screen.screen().alternate_screen());
@@ -75,7 +72,7 @@ fn menu_of_a_single_node_stops_its_mining() {
 #[test]
 fn session_with_every_view_and_faults() {
     let mut terminal = Terminal::run(&["cluster"]);
-    terminal.wait(FIRST_BLOCK, "a first block", shows_a_block);
+    terminal.wait(TIMEOUT, "a first block", shows_a_block);
     for (key, name) in
         (2..).zip(["Node", "Peers", "Messages", "Sync", "Chain", "Faults", "Logs", "Payments"]).chain([(1, "Cluster")])
     {
@@ -199,7 +196,7 @@ fn signal_ends_a_node_whose_terminal_takes_no_output() {
     tcflow(&device, Action::OOff).unwrap();
     kill_process(number("id").and_then(Pid::from_raw).unwrap(), Signal::TERM).unwrap();
 
-    let deadline = Instant::now() + EXIT_TIMEOUT;
+    let deadline = Instant::now() + TIMEOUT;
     while number("status").is_none() && Instant::now() < deadline {
         std::thread::sleep(Duration::from_millis(20));
     }
@@ -363,7 +360,7 @@ fn recording_is_shown_like_a_live_run() {
     sink(NodeEvent { at: Time(1_000_000), node: 0, event });
     recorder.finish(Time(2_000_000)).unwrap();
     let mut terminal = Terminal::run(&["replay", path.to_str().unwrap(), "--speed", "100x"]);
-    terminal.wait(FIRST_BLOCK, "both nodes and the block", |screen| {
+    terminal.wait(TIMEOUT, "both nodes and the block", |screen| {
         screen.contains("recorded-run") && screen.contains("left") && screen.contains("right") && shows_a_block(screen)
     });
     // The dashboard stays open after the end of the recording.

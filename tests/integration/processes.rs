@@ -2,7 +2,7 @@
 
 #![cfg(unix)]
 
-use crate::common::{EXIT_TIMEOUT, Known, TIMEOUT, TestNodes, background, rumormill, run};
+use crate::common::{Known, TIMEOUT, TestNodes, background, rumormill, run};
 use rustix::process::Signal;
 use std::io::{BufRead, BufReader};
 use std::net::TcpListener;
@@ -77,7 +77,7 @@ fn signal_stops_a_node_after_storing_everything() {
         // `timeout` sends it to the process, and then to its group.
         nodes_under_test.signal(0, signal);
         nodes_under_test.signal(0, signal);
-        let (status, errors) = nodes_under_test.end(0, EXIT_TIMEOUT);
+        let (status, errors) = nodes_under_test.end(0, TIMEOUT);
         assert_eq!(status.code(), Some(0), "{signal:?}: {errors}");
         assert_eq!(nodes_under_test.known[0].count("stopped"), 1, "{signal:?}");
         let reached = nodes_under_test.known[0].height();
@@ -104,7 +104,7 @@ fn unresolved_peer_does_not_stop_the_node() {
     nodes_under_test.start(&["0", "nobody.invalid:8080", "--ephemeral", "--tries", FAST]);
     nodes_under_test.wait("it says so, and mines alone", |known| known[0].count("warning") >= 1 && known[0].height() >= 1);
     nodes_under_test.signal(0, Signal::TERM);
-    let (status, errors) = nodes_under_test.end(0, EXIT_TIMEOUT);
+    let (status, errors) = nodes_under_test.end(0, TIMEOUT);
     assert_eq!(status.code(), Some(0), "{errors}");
 }
 

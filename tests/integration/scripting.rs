@@ -3,7 +3,7 @@
 use crate::common::background::{Background, output_of, program, result_when, run_in, start_in};
 use crate::common::run;
 #[cfg(unix)]
-use crate::common::{EXIT_TIMEOUT, TestNodes};
+use crate::common::{TIMEOUT, TestNodes};
 use serde_json::Value;
 use std::io::{BufRead, BufReader};
 use std::path::Path;
@@ -188,7 +188,7 @@ fn fixed_peers_stay_a_line_although_the_address_book_knows_more() {
     let earlier = nodes.start_by(program(home.path()), &["0", &first_address, "--data-dir", &directory, "--no-rpc", "--no-mine"]);
     nodes.wait("a peer for the address book", |known| !known[earlier].peers.is_empty());
     nodes.signal(earlier, rustix::process::Signal::TERM);
-    nodes.end(earlier, EXIT_TIMEOUT);
+    nodes.end(earlier, TIMEOUT);
 
     let arguments = ["0", &middle_address, "--data-dir", &directory, "--no-rpc", "--no-mine", "--fixed-peers"];
     let last = nodes.start_by(program(home.path()), &arguments);

@@ -27,6 +27,7 @@ fn ending(directory: &Path, arguments: &str, verdict: &str, code: u32) -> String
     let mut terminal = start(directory, arguments);
     terminal.expect("", verdict);
     assert_eq!(terminal.end().exit_code(), code, "{arguments}");
+    terminal.read_to_end();
     terminal.screen.screen().contents()
 }
 

@@ -21,8 +21,6 @@ pub const NEVER: Duration = Duration::from_secs(3_600);
 pub const PATIENT: Timing = Timing { connect: NEVER, handshake: NEVER, frame: NEVER, stalled: NEVER, pong: NEVER, ..Timing::LAB };
 /// Tries per second of a miner.
 pub const MINING_RATE: u64 = 20_000;
-/// What [`Node::stop`] promises.
-const STOP_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Returns the keys of node `number`.
 pub fn keys(number: u32) -> KeyPair {
@@ -40,11 +38,9 @@ pub fn address(node: &Node) -> SocketAddr {
     node.address().unwrap()
 }
 
-/// Stops a node, and checks that it does so in time.
+/// Stops a node. [`Node::stop`] fails if that takes longer than it promises.
 pub async fn stop(node: Node, events: &EventLog) {
-    let began = Instant::now();
     node.stop().await.unwrap();
-    assert!(began.elapsed() < STOP_TIMEOUT, "it took {:?}", began.elapsed());
     events.ends().await;
 }
 

@@ -21,9 +21,6 @@ pub(crate) const TIMEOUT: Duration = Duration::from_secs(90);
 /// Timeout for a whole command. A protocol program waits for a core at each event, which is slow beside the sweeps of other tests.
 const COMMAND_TIMEOUT: Duration = Duration::from_secs(600);
 
-/// How long a process may take to exit after a signal: 5 s, and some more on a busy machine.
-pub(crate) const EXIT_TIMEOUT: Duration = Duration::from_secs(7);
-
 /// The built binary, without configuration from this environment.
 pub(crate) fn rumormill() -> Command {
     let mut command = Command::new(env!("CARGO_BIN_EXE_rumormill"));

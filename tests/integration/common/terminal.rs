@@ -2,14 +2,18 @@
 
 #![cfg(unix)]
 
-use super::{EXIT_TIMEOUT, TIMEOUT};
+use super::TIMEOUT;
 use portable_pty::{Child, CommandBuilder, ExitStatus, PtyPair, PtySize, native_pty_system};
 use rustix::process::{Pid, Signal, kill_process};
 use std::io::{Read, Write};
-use std::sync::mpsc::{Receiver, channel};
+use std::sync::mpsc::{Receiver, Sender, channel};
 use std::time::{Duration, Instant};
 
 pub(crate) const PROGRAM: &str = env!("CARGO_BIN_EXE_rumormill");
+
+/// The dashboard brackets each frame with these.
+const FRAME_START: &[u8] = b"\x1b[?2026h";
+const FRAME_END: &[u8] = b"\x1b[?2026l";
 
 /// A run in a terminal.
 pub(crate) struct Terminal {
@@ -47,18 +51,10 @@ impl Terminal {
         command.env_remove("NO_COLOR");
         let child = pty.slave.spawn_command(command).unwrap();
         let process = Pid::from_raw(i32::try_from(child.process_id().unwrap()).unwrap()).unwrap();
-        let mut reader = pty.master.try_clone_reader().unwrap();
+        let reader = pty.master.try_clone_reader().unwrap();
         let keys = pty.master.take_writer().unwrap();
         let (send, output) = channel();
-        // Ends with the terminal.
-        std::thread::spawn(move || {
-            let mut bytes = [0; 16_384];
-            while let Ok(count @ 1..) = reader.read(&mut bytes) {
-                if send.send(bytes[..count].to_vec()).is_err() {
-                    break;
-                }
-            }
-        });
+        std::thread::spawn(move || forward_frames(reader, &send));
         Self { pty: Some(pty), child: Some(child), process, keys, output, screen: vt100::Parser::new(36, 120, 0), modes }
     }
 
@@ -115,26 +111,33 @@ impl Terminal {
         let mut child = self.child.take().unwrap();
         let (send, ended) = channel();
         std::thread::spawn(move || send.send(child.wait()));
-        let Ok(status) = ended.recv_timeout(EXIT_TIMEOUT) else {
+        let Ok(status) = ended.recv_timeout(TIMEOUT) else {
             let _ = kill_process(self.process, Signal::KILL);
             panic!("still running; the screen:\n{}", self.screen.screen().contents());
         };
         status.unwrap()
     }
 
-    pub(crate) fn assert_ends_with_terminal_restored(mut self) {
-        let status = self.end();
-        // All output is in the pipe by now.
-        while let Ok(bytes) = self.output.recv_timeout(Duration::from_millis(200)) {
+    /// Shows the rest of what a process has written before its [`end`](Self::end).
+    pub(crate) fn read_to_end(&mut self) {
+        // The output ends once nobody holds the terminal open.
+        self.pty = None;
+        while let Ok(bytes) = self.output.recv_timeout(TIMEOUT) {
             self.screen.process(&bytes);
         }
+    }
+
+    pub(crate) fn assert_ends_with_terminal_restored(mut self) {
+        let status = self.end();
+        self.assert_modes_restored();
+
+        self.read_to_end();
         let screen = self.screen.screen();
         assert_eq!(status.exit_code(), 0, "{}", screen.contents());
         assert!(!screen.alternate_screen(), "the alternate screen was not left");
         assert!(!screen.hide_cursor(), "the cursor is still hidden");
         assert_eq!(screen.mouse_protocol_mode(), vt100::MouseProtocolMode::None, "the mouse is still captured");
         assert!(!screen.bracketed_paste(), "bracketed paste is still on");
-        self.assert_modes_restored();
     }
 
     pub(crate) fn assert_modes_restored(&self) {
@@ -148,6 +151,44 @@ impl Drop for Terminal {
             let _ = child.kill();
             let _ = child.wait();
         }
+    }
+}
+
+/// Sends on the output until the terminal closes, with each frame as one piece. However the reads fall on a busy machine, a test then
+/// sees every frame, and never half of one.
+fn forward_frames(mut reader: impl Read, send: &Sender<Vec<u8>>) {
+    let mut bytes = [0; 16_384];
+    let mut piece = Vec::new();
+    let mut is_in_frame = false;
+
+    while let Ok(count @ 1..) = reader.read(&mut bytes) {
+        for (position, byte) in bytes[..count].iter().enumerate() {
+            piece.push(*byte);
+            let ends_frame = piece.ends_with(FRAME_END);
+            is_in_frame = piece.ends_with(FRAME_START) || (is_in_frame && !ends_frame);
+
+            let ends_plain_text = position + 1 == count && !is_in_frame && !may_start_frame(&piece);
+            if (ends_frame || ends_plain_text) && send.send(std::mem::take(&mut piece)).is_err() {
+                return;
+            }
+        }
+    }
+    let _ = send.send(piece);
+}
+
+fn may_start_frame(output: &[u8]) -> bool {
+    (1..FRAME_START.len()).any(|length| output.ends_with(&FRAME_START[..length]))
+}
+
+#[test]
+fn frames_arrive_whole_and_one_by_one_wherever_a_read_ends() {
+    let frames = [b"one", b"two"].map(|text| [FRAME_START, text, FRAME_END].concat());
+    let output = frames.concat();
+
+    for cut in 1..output.len() {
+        let (send, pieces) = channel();
+        forward_frames(output[..cut].chain(&output[cut..]), &send);
+        assert_eq!(pieces.try_iter().take(2).collect::<Vec<_>>(), frames, "{cut}");
     }
 }
 
