@@ -123,7 +123,7 @@ fn invalid_preset_or_argument_exits_with_2() {
 
 #[test]
 #[ignore = "takes minutes: run it manually, in release mode"]
-fn miners_get_the_same_shares_on_sockets_and_in_simulation() {
+fn by_hand_miners_get_the_same_shares_on_sockets_and_in_simulation() {
     let directory = tempfile::tempdir().unwrap();
     let (work, stream) =
         ("block_time = \"10s\"", "[[chain.stream]]\nseal = \"space\"\nblock_time = \"200ms\"\nmax_transactions = 9\nreward = 5");

@@ -195,12 +195,18 @@ fn run_sequences(seeds: Range<u64>, steps: usize) {
 }
 
 #[test]
-fn short_sequences_agree_with_the_model() {
+fn short_sequence_agrees_with_the_model() {
+    run_sequences(0..1, 8);
+}
+
+#[test]
+#[ignore = "slow: .ci/run runs it"]
+fn longer_sequences_agree_with_the_model() {
     run_sequences(0..3, 20);
 }
 
 #[test]
 #[ignore = "takes several minutes"]
-fn a_hundred_sequences_agree_with_the_model() {
+fn by_hand_a_hundred_sequences_agree_with_the_model() {
     run_sequences(3..103, 30);
 }

@@ -150,12 +150,12 @@ fn sybil_attack_isolates_no_node() {
 
 #[test]
 #[ignore = "takes minutes: run it manually, in release mode"]
-fn eclipse_attack_isolates_no_node_within_an_hour() {
+fn by_hand_eclipse_attack_isolates_no_node_within_an_hour() {
     check_seeds("eclipse", MANY_SEEDS, HOUR);
 }
 
 #[test]
 #[ignore = "takes minutes: run it manually, in release mode"]
-fn sybil_attack_isolates_no_node_within_an_hour() {
+fn by_hand_sybil_attack_isolates_no_node_within_an_hour() {
     check_seeds("sybil", MANY_SEEDS, HOUR);
 }

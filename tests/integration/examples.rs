@@ -90,6 +90,7 @@ fn command(code: &str) -> Option<String> {
 }
 
 #[test]
+#[ignore = "slow: .ci/run runs it"]
 fn toml_examples_work() {
     let schema = rumormill_scenario::schema();
     let keys = schema["properties"].as_object().unwrap();
@@ -161,6 +162,7 @@ fn configuration_works(place: &str, text: &str) {
 }
 
 #[test]
+#[ignore = "slow: .ci/run runs it"]
 fn commands_work() {
     let mut done = BTreeSet::new();
     for page in pages() {

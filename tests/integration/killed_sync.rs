@@ -84,6 +84,6 @@ fn node_that_is_killed_while_it_synchronizes_continues() {
 
 #[test]
 #[ignore = "takes minutes"]
-fn node_that_is_killed_100_times_while_it_synchronizes_continues() {
+fn by_hand_node_that_is_killed_100_times_while_it_synchronizes_continues() {
     kill_while_synchronizing(100);
 }

@@ -64,29 +64,29 @@ macro_rules! lessons {
 }
 
 lessons! {
-    #[ignore = "takes long: `.ci/run` plays it"]
+    #[ignore = "slow: .ci/run runs it"]
     block: "0-block.md",
-    #[ignore = "takes long: `.ci/run` plays it"]
+    #[ignore = "slow: .ci/run runs it"]
     shortcuts: "1-shortcuts.md",
-    #[ignore = "takes long: `.ci/run` plays it"]
+    #[ignore = "slow: .ci/run runs it"]
     latency: "2-latency.md",
-    #[ignore = "takes long: `.ci/run` plays it"]
+    #[ignore = "slow: .ci/run runs it"]
     block_time: "3-block-time.md",
-    #[ignore = "takes long: `.ci/run` plays it"]
+    #[ignore = "slow: .ci/run runs it"]
     announce_or_push: "4-announce-or-push.md",
-    #[ignore = "takes long: `.ci/run` plays it"]
+    #[ignore = "slow: .ci/run runs it"]
     packet_loss: "5-packet-loss.md",
-    #[ignore = "takes long: `.ci/run` plays it"]
+    #[ignore = "slow: .ci/run runs it"]
     partition: "6-partition.md",
-    #[ignore = "takes long: `.ci/run` plays it"]
+    #[ignore = "slow: .ci/run runs it"]
     number_of_peers: "7-number-of-peers.md",
     random_variation: "8-random-variation.md",
-    #[ignore = "takes long: `.ci/run` plays it"]
+    #[ignore = "slow: .ci/run runs it"]
     selfish_mining: "9-selfish-mining.md",
-    #[ignore = "takes long: `.ci/run` plays it"]
+    #[ignore = "slow: .ci/run runs it"]
     eclipse: "10-eclipse.md",
-    #[ignore = "takes long: `.ci/run` plays it"]
+    #[ignore = "slow: .ci/run runs it"]
     double_spend: "11-double-spend.md",
-    #[ignore = "takes long: `.ci/run` plays it"]
+    #[ignore = "slow: .ci/run runs it"]
     routers: "12-routers.md",
 }

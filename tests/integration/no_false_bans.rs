@@ -443,7 +443,7 @@ fn honest_nodes_are_not_penalized_within_fifteen_minutes() {
 /// Takes three minutes per day on one core. `SEEDS=7..9` simulates only these days.
 #[test]
 #[ignore = "takes an hour: run it manually, in release mode"]
-fn honest_nodes_are_not_penalized_within_twenty_days() {
+fn by_hand_honest_nodes_are_not_penalized_within_twenty_days() {
     let seeds = std::env::var("SEEDS").unwrap_or_else(|_| "0..20".to_owned());
     let (first, end) = seeds.split_once("..").expect("SEEDS is a range such as 0..20");
     let seeds = first.parse().expect("a number")..end.parse().expect("a number");

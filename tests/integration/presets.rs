@@ -72,9 +72,10 @@ fn check_preset(name: &str, changes: &[&str]) {
 }
 
 macro_rules! presets {
-    ($($test:ident: $name:literal, $changes:expr;)*) => {
+    ($($(#[$attribute:meta])? $test:ident: $name:literal, $changes:expr;)*) => {
         $(
             #[test]
+            $(#[$attribute])?
             fn $test() {
                 check_preset($name, &$changes);
             }
@@ -86,27 +87,42 @@ macro_rules! presets {
 
 // One test per preset, so that they run in parallel.
 presets! {
+    #[ignore = "slow: .ci/run runs it"]
     thousand: "thousand", ["nodes.count = 200"];
+    #[ignore = "slow: .ci/run runs it"]
     eclipse: "eclipse", [];
+    #[ignore = "slow: .ci/run runs it"]
     sybil: "sybil", ["duration = \"20m\""];
+    #[ignore = "slow: .ci/run runs it"]
     spam: "spam", [];
+    #[ignore = "slow: .ci/run runs it"]
     late_joiner: "late-joiner", [];
     handshake: "handshake", [];
+    #[ignore = "slow: .ci/run runs it"]
     world: "world", [];
+    #[ignore = "slow: .ci/run runs it"]
     small_world_50: "small-world-50", [];
+    #[ignore = "slow: .ci/run runs it"]
     slow_reader: "slow-reader", [];
     churn: "churn", [];
     mesh_16: "mesh-16", [];
+    #[ignore = "slow: .ci/run runs it"]
     broadcast_25_mesh: "broadcast-25-mesh", [];
     broadcast_25_grid: "broadcast-25-grid", [];
     broadcast_25_tree: "broadcast-25-tree", [];
     partition_heal: "partition-heal", [];
     invalid_blocks: "invalid-blocks", [];
+    #[ignore = "slow: .ci/run runs it"]
     withheld_bodies: "withheld-bodies", [];
+    #[ignore = "slow: .ci/run runs it"]
     selfish_mining: "selfish-mining", [];
+    #[ignore = "slow: .ci/run runs it"]
     optimal_mining: "optimal-mining", ["duration = \"1h\""];
+    #[ignore = "slow: .ci/run runs it"]
     stale_blocks: "stale-blocks", [];
+    #[ignore = "slow: .ci/run runs it"]
     snapshot_join: "snapshot-join", [];
+    #[ignore = "slow: .ci/run runs it"]
     tristream: "tristream", [];
     space_time: "space-time", [];
     ring_8: "ring-8", [];
@@ -114,6 +130,7 @@ presets! {
     double_spend: "double-spend", [];
     majority_attack: "majority-attack", [];
     behind_routers: "behind-routers", [];
+    #[ignore = "slow: .ci/run runs it"]
     fee_market: "fee-market", [];
     proof_of_work: "proof-of-work", [];
     chaos: "chaos", [CALM_AFTER_CHAOS];
@@ -121,7 +138,7 @@ presets! {
 
 #[test]
 #[ignore = "takes minutes: run it manually, in release mode"]
-fn every_preset_repeats_to_its_end() {
+fn by_hand_every_preset_repeats_to_its_end() {
     for (name, _) in BUILT_IN {
         let changes = if *name == "chaos" { vec![CALM_AFTER_CHAOS.to_owned()] } else { Vec::new() };
         let preset = Preset::find_with(name, &changes).unwrap_or_else(|error| panic!("{error}"));

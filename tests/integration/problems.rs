@@ -294,10 +294,14 @@ fn run(preset: &str, speed: Speed) -> Vec<(Duration, Vec<Problem>)> {
     std::mem::take(&mut *observer.problems.lock().unwrap())
 }
 
-#[test]
-fn every_problem_appears_and_disappears() {
-    let mut kind = next(None);
-    while let Some(current) = kind {
+fn takes_long(kind: &ProblemKind) -> bool {
+    use ProblemKind::*;
+    matches!(kind, TipsDisagree | FullOutbox | Overload | LinkDropping(_) | PeerNotFollowed | Warned(_) | PaymentReversed(_))
+}
+
+fn check_problems(is_chosen: fn(&ProblemKind) -> bool) {
+    let kinds = std::iter::successors(next(None), |kind| next(Some(kind.clone())));
+    for current in kinds.filter(is_chosen) {
         let Case { preset, ends } = case(&current);
         let speed = if current == ProblemKind::Overload { "10000x".parse().unwrap() } else { Speed::FULL };
         let problems = run(preset, speed);
@@ -306,8 +310,18 @@ fn every_problem_appears_and_disappears() {
         assert!(problems.iter().any(|(_, problems)| is_present(problems)), "{current:?} does not appear: {problems:?}");
         let (_, last) = problems.last().unwrap();
         assert_eq!(is_present(last), !ends, "{current:?} at the end: {last:?}");
-        kind = next(Some(current));
     }
+}
+
+#[test]
+fn problems_appear_and_disappear() {
+    check_problems(|kind| !takes_long(kind));
+}
+
+#[test]
+#[ignore = "slow: .ci/run runs it"]
+fn problems_of_long_runs_appear_and_disappear() {
+    check_problems(takes_long);
 }
 
 /// Without a peer whose clock differs, only the stored blocks show that the clock is wrong.

@@ -1,6 +1,6 @@
 //! Files of earlier releases work.
 
-use crate::common::background::{output_of, result_when, start_in, wait_for};
+use crate::common::background::{output_of, result_when, run_in, start_in, wait_for};
 use crate::common::lab::{edit_description, up};
 use crate::common::released::{files_ending_with, released, releases};
 use crate::common::{TIMEOUT, TestNodes, rumormill, run};
@@ -428,6 +428,9 @@ fn stores_after_a_deep_reorg_and_a_snapshot_join_mine_their_pending_payments() {
         let status = result_when(home, &format!("node_status --node {name}"), |status| status["height"] == 490);
         assert!(status["id"].as_str().unwrap().starts_with(id), "{status}");
         assert_eq!(status["tip"], "0022a85a1d823f323dafd8a7dfa0f66d60f136703febbd7508b465424e4a7c61");
+
+        let (_, _, warnings) = run_in(home, &format!("history --wallet wallet --node {name}"));
+        assert!(warnings.contains("this history begins at block 257"), "{name}: {warnings}");
 
         let balance = format!("balance --wallet wallet --node {name}");
         assert_eq!(output_of(home, &balance), "100.00\n");

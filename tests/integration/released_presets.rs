@@ -112,6 +112,7 @@ fn released_presets_keep_their_nodes_faults_and_expectations() {
 }
 
 #[test]
+#[ignore = "slow: .ci/run runs it"]
 fn changes_that_fit_the_preset_of_a_release_are_still_accepted() {
     for (name, mut versions) in versions_since("2ce8f7ea") {
         versions.remove(&Preset::text(&name).unwrap());

@@ -97,6 +97,7 @@ fn nodes_links_ports_and_chains_survive_a_kill_and_the_timeline_is_not_repeated(
 }
 
 #[test]
+#[ignore = "slow: .ci/run runs it"]
 fn twenty_kills_lose_no_accepted_payment() {
     let home = tempfile::tempdir().unwrap();
     let home = home.path();

@@ -242,6 +242,7 @@ fn missed_expectation_is_a_row_and_an_exit_code() {
 }
 
 #[test]
+#[ignore = "slow: .ci/run runs it"]
 fn spammer_lasts_longer_the_more_messages_are_allowed() {
     let directory = tempfile::tempdir().unwrap();
     let mut command = rumormill();

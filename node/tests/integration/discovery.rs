@@ -109,17 +109,18 @@ async fn stop(nodes: Vec<Node>) {
     while stopping.join_next().await.is_some() {}
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn thirty_nodes_discover_each_other_and_survive_the_bootstrap_node() {
+async fn discover_and_lose_the_bootstrap_node(count: u32) {
     let mut nodes_under_test = TestNodes::new();
     let first = nodes_under_test.start(0, &[]).await;
     let known = [address(&first)];
     let mut nodes = Vec::new();
-    for number in 1..30 {
+    for number in 1..count {
         nodes.push(nodes_under_test.start(number, &known).await);
     }
     nodes_under_test
-        .wait_until("all are connected", |nodes_under_test| (0..30).all(|node| nodes_under_test.is_saturated(node, 29)))
+        .wait_until("all are connected", |nodes_under_test| {
+            (0..count).all(|node| nodes_under_test.is_saturated(node, count as usize - 1))
+        })
         .await;
 
     first.kill().await;
@@ -127,13 +128,24 @@ async fn thirty_nodes_discover_each_other_and_survive_the_bootstrap_node() {
     let mut fewest = usize::MAX;
     nodes_under_test
         .wait_until("all are connected without the first", |nodes_under_test| {
-            fewest = (1..30).map(|node| nodes_under_test.peers(node)).min().unwrap_or(0).min(fewest);
+            fewest = (1..count).map(|node| nodes_under_test.peers(node)).min().unwrap_or(0).min(fewest);
             let noticed = |node: u32| nodes_under_test.connections[&node].values().all(|other| other.peer != keys(0).node_id());
-            (1..30).all(|node| noticed(node) && nodes_under_test.is_saturated(node, 28))
+            (1..count).all(|node| noticed(node) && nodes_under_test.is_saturated(node, count as usize - 2))
         })
         .await;
     assert!(fewest >= Config::default().min_peers, "a node had only {fewest} peers");
     stop(nodes).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn nodes_discover_each_other_and_survive_the_bootstrap_node() {
+    discover_and_lose_the_bootstrap_node(8).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "slow: .ci/run runs it"]
+async fn thirty_nodes_discover_each_other_and_survive_the_bootstrap_node() {
+    discover_and_lose_the_bootstrap_node(30).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -82,6 +82,7 @@ fn minimum(minutes: &[i64]) -> i64 {
 }
 
 #[test]
+#[ignore = "slow: .ci/run runs it"]
 fn memory_stops_growing_within_an_hour() {
     let allocated = run(60);
     let growth = minimum(&allocated[50..]) - minimum(&allocated[20..30]);
@@ -90,7 +91,7 @@ fn memory_stops_growing_within_an_hour() {
 
 #[test]
 #[ignore = "takes minutes"]
-fn memory_stops_growing_within_a_day() {
+fn by_hand_memory_stops_growing_within_a_day() {
     let allocated = run(24 * 60);
     let growth = minimum(&allocated[23 * 60..]) - minimum(&allocated[12 * 60..13 * 60]);
     assert!(growth < TOLERANCE, "{growth} bytes in eleven hours");

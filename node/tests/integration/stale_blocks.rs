@@ -94,6 +94,7 @@ fn compare(miners: u64, ratio: f64, blocks: u32, tolerance: f64) {
 }
 
 #[test]
+#[ignore = "slow: .ci/run runs it"]
 fn stale_blocks_match_theory() {
     for ratio in RATIOS {
         compare(4, ratio, 7_500, 0.05);
@@ -102,7 +103,7 @@ fn stale_blocks_match_theory() {
 
 #[test]
 #[ignore = "takes minutes"]
-fn stale_blocks_match_theory_in_long_runs() {
+fn by_hand_stale_blocks_match_theory_in_long_runs() {
     for miners in [2, 4, 10] {
         for ratio in RATIOS {
             compare(miners, ratio, 20_000, 0.05);

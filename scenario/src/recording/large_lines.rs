@@ -210,6 +210,7 @@ mod tests {
     }
 
     #[test]
+    #[ignore = "slow: .ci/run runs it"]
     fn lists_of_a_large_network_are_read_completely() {
         let links: Vec<_> = (0..20_000).map(|from| LinkLine { from, to: from + 1, ..LinkLine::default() }).collect();
         let pairs: Vec<_> = (0..100_000).map(|pair| (pair / 10, pair)).collect();

@@ -106,11 +106,17 @@ fn check_seeds(seeds: std::ops::Range<u64>) {
 
 #[test]
 fn final_blocks_hold() {
-    check_seeds(0..80);
+    check_seeds(0..12);
+}
+
+#[test]
+#[ignore = "slow: .ci/run runs it"]
+fn final_blocks_hold_in_more_scenarios() {
+    check_seeds(12..80);
 }
 
 #[test]
 #[ignore = "takes minutes: run it manually, in release mode"]
-fn final_blocks_hold_in_a_thousand_more_scenarios() {
+fn by_hand_final_blocks_hold_in_a_thousand_more_scenarios() {
     check_seeds(80..1_080);
 }

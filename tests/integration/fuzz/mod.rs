@@ -46,25 +46,15 @@ fn check_scenario(scenario: &Scenario) -> Outcome {
     );
 }
 
-// Four tests, which run in parallel.
 #[test]
-fn scenarios_0_to_49_hold() {
-    check_seeds(0..50);
+fn scenarios_0_to_19_hold() {
+    check_seeds(0..20);
 }
 
 #[test]
-fn scenarios_50_to_99_hold() {
-    check_seeds(50..100);
-}
-
-#[test]
-fn scenarios_100_to_149_hold() {
-    check_seeds(100..150);
-}
-
-#[test]
-fn scenarios_150_to_199_hold() {
-    check_seeds(150..200);
+#[ignore = "slow: .ci/run runs it"]
+fn scenarios_20_to_199_hold() {
+    check_seeds(20..200);
 }
 
 #[test]
@@ -75,7 +65,7 @@ fn regressions_hold() {
 
 #[test]
 #[ignore = "takes minutes to hours: run it manually, in release mode"]
-fn a_thousand_more_scenarios_hold() {
+fn by_hand_a_thousand_more_scenarios_hold() {
     let count = std::env::var("SCENARIOS").ok().and_then(|count| count.parse().ok()).unwrap_or(1_000);
     let failed: Vec<_> = (200..200 + count).filter(|seed| std::panic::catch_unwind(|| check_seeds([*seed])).is_err()).collect();
     assert!(failed.is_empty(), "{} of {count} seeds fail: {failed:?}", failed.len());

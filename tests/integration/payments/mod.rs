@@ -118,6 +118,7 @@ fn payment_waits_for_its_confirmations() {
 }
 
 #[test]
+#[ignore = "slow: .ci/run runs it"]
 fn history_of_a_pruned_node_says_where_it_begins() {
     let home = tempfile::tempdir().unwrap();
     let home = home.path();

@@ -172,12 +172,13 @@ fn replace_at_random(seed: u64, payments: u64) {
 }
 
 #[test]
+#[ignore = "slow: .ci/run runs it"]
 fn exit_code_says_whether_the_receiver_was_paid() {
     replace_at_random(2, 6);
 }
 
 #[test]
 #[ignore = "takes minutes: run it manually"]
-fn exit_code_says_whether_the_receiver_was_paid_for_many_more_payments() {
+fn by_hand_exit_code_says_whether_the_receiver_was_paid_for_many_more_payments() {
     (3..13).for_each(|seed| replace_at_random(seed, 20));
 }

@@ -108,6 +108,7 @@ fn notes_of_one_moment_are_separate_steps() {
 }
 
 #[test]
+#[ignore = "slow: .ci/run runs it"]
 fn previous_step_is_there_after_a_long_talk() {
     let mut presenter = Presenter::of_demo(&three_steps());
     let first = presenter.picture(PROJECTOR);

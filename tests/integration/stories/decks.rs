@@ -115,7 +115,7 @@ macro_rules! decks {
     ($check:ident; $($test:ident: $story:literal shows $subject:expr;)*) => {
         $(
             #[test]
-            #[ignore = "takes long: `.ci/run` plays it"]
+            #[ignore = "slow: .ci/run runs it"]
             fn $test() {
                 super::$check($story, &$subject);
             }
@@ -218,13 +218,13 @@ fn check_twenty_seeds(presets: impl Iterator<Item = Preset>) {
 
 #[test]
 #[ignore = "takes minutes: run it manually, in release mode"]
-fn demos_are_true_with_twenty_seeds() {
+fn by_hand_demos_are_true_with_twenty_seeds() {
     check_twenty_seeds(DEMOS.iter().map(|(name, _)| demo(name, &[])));
 }
 
 #[test]
 #[ignore = "takes minutes: run it manually, in release mode"]
-fn lessons_are_true_with_twenty_seeds() {
+fn by_hand_lessons_are_true_with_twenty_seeds() {
     let lessons = rumormill_scenario::preset::lessons::numbered().map(|(number, _)| lesson(number));
     check_twenty_seeds(lessons.flat_map(|runs| [runs.before, runs.after]));
 }

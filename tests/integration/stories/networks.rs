@@ -43,6 +43,7 @@ fn named_node_has_a_label_in_every_picture_of_the_network() {
 }
 
 #[test]
+#[ignore = "slow: .ci/run runs it"]
 fn peers_are_those_of_the_node_that_the_note_is_about() {
     let mut presenter = Presenter::of_demo(&demo("spam", &["timeline.0.select = 'n0'"]));
     for words in ["has cut the reputation", "has banned"] {
@@ -80,6 +81,7 @@ fn wall_is_gone_when_the_partition_is_over() {
 }
 
 #[test]
+#[ignore = "slow: .ci/run runs it"]
 fn pictures_have_what_a_note_says_in_words() {
     for (name, note, words) in [
         ("world", "Each region shows how long", "miner"),

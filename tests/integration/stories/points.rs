@@ -37,7 +37,7 @@ fn every_preset_has_a_point() {
 }
 
 #[test]
-#[ignore = "takes long: `.ci/run` plays it"]
+#[ignore = "slow: .ci/run runs it"]
 fn presets_show_their_point() {
     let mut missing = Vec::new();
     for (name, words) in POINTS {

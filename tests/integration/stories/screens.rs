@@ -5,6 +5,9 @@ use super::{demo, lesson};
 use rumormill_scenario::preset::PanelKind;
 use strum::VariantArray as _;
 
+/// Their demos need a flood of messages, or a long chain.
+const OF_HEAVY_DEMOS: [PanelKind; 4] = [PanelKind::Curve, PanelKind::Mempool, PanelKind::Peers, PanelKind::Download];
+
 fn approve(name: &str, presenter: &mut Presenter) {
     let screens = [PROJECTOR, DESKTOP].map(|size| presenter.drawing(size));
     insta::assert_snapshot!(name, screens.join("\n"));
@@ -31,14 +34,24 @@ fn example(kind: PanelKind) -> (Presenter, &'static str) {
     }
 }
 
-#[test]
-fn panels_match_their_approved_screens() {
-    for &kind in PanelKind::VARIANTS {
+fn check_panels(kinds: impl IntoIterator<Item = PanelKind>) {
+    for kind in kinds {
         let (mut presenter, words) = example(kind);
         presenter.go_to(words);
         assert!(presenter.shown().stage.as_ref().unwrap().panels.iter().any(|panel| panel.kind() == kind), "{kind:?}");
         approve(&format!("{kind:?}").to_lowercase(), &mut presenter);
     }
+}
+
+#[test]
+fn panels_match_their_approved_screens() {
+    check_panels(PanelKind::VARIANTS.iter().copied().filter(|kind| !OF_HEAVY_DEMOS.contains(kind)));
+}
+
+#[test]
+#[ignore = "slow: .ci/run runs it"]
+fn panels_of_heavy_demos_match_their_approved_screens() {
+    check_panels(OF_HEAVY_DEMOS);
 }
 
 #[test]

@@ -235,6 +235,7 @@ fn check_with_interference(name: &str, seed: u64) {
 }
 
 #[test]
+#[ignore = "slow: .ci/run runs it"]
 fn short_demos_stay_true_under_interference() {
     for name in ["partition-heal", "majority-attack", "behind-routers", "handshake"] {
         for seed in 0..3 {
@@ -244,8 +245,13 @@ fn short_demos_stay_true_under_interference() {
 }
 
 #[test]
+fn demo_stays_true_under_interference() {
+    check_with_interference("partition-heal", 0);
+}
+
+#[test]
 #[ignore = "takes minutes: run it manually, in release mode"]
-fn all_demos_stay_true_under_interference() {
+fn by_hand_all_demos_stay_true_under_interference() {
     for (name, _) in DEMOS {
         for seed in 0..10 {
             check_with_interference(name, seed);
@@ -270,6 +276,7 @@ fn payments_shown_as_waiting_are_in_no_block() {
 }
 
 #[test]
+#[ignore = "slow: .ci/run runs it"]
 fn node_that_has_served_a_download_sees_no_flood() {
     let mut presenter = Presenter::of_demo(&demo("late-joiner", &[]));
     presenter.go_to("has downloaded and validated every block");

@@ -32,19 +32,19 @@ fn majority_attack_fails_without_a_majority() {
 }
 
 #[test]
-#[ignore = "takes long: `.ci/run` plays it"]
+#[ignore = "slow: .ci/run runs it"]
 fn small_pool_earns_less_than_its_share() {
     check_ending("selfish-mining", "nodes.group.0.hash_power=10%", "It doesn't pay");
 }
 
 #[test]
-#[ignore = "takes long: `.ci/run` plays it"]
+#[ignore = "slow: .ci/run runs it"]
 fn honest_peer_prevents_an_eclipse() {
     check_ending("eclipse", "topology.link.0.to=n0..n2,n9", "keeps up with the network");
 }
 
 #[test]
-#[ignore = "takes long: `.ci/run` plays it"]
+#[ignore = "slow: .ci/run runs it"]
 fn honest_peer_from_the_presenter_ends_an_eclipse() {
     for step in ["What if the adversary stops", "would have been enough"] {
         let mut presenter = Presenter::of_demo(&demo("eclipse", &[]));
@@ -57,7 +57,7 @@ fn honest_peer_from_the_presenter_ends_an_eclipse() {
 }
 
 #[test]
-#[ignore = "takes long: `.ci/run` plays it"]
+#[ignore = "slow: .ci/run runs it"]
 fn rare_blocks_seldom_go_stale() {
     check_ending("world", "nodes.mining.block_time=20s", "Rarely.");
 }

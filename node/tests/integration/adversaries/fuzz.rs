@@ -62,7 +62,6 @@ async fn largest_numbers_in_every_field_are_harmless() {
 }
 
 const SEED: u64 = 20_261_121;
-const ROUNDS: u32 = 2_000;
 
 /// Changes, removes, repeats or inserts some bytes.
 fn mutate(bytes: &mut Vec<u8>, random: &mut ChaCha8Rng) {
@@ -156,12 +155,11 @@ impl Drop for Round {
     }
 }
 
-#[tokio::test]
-async fn two_thousand_mutated_sessions_are_harmless() {
+async fn mutate_sessions(rounds: u32) {
     let fixture = Fixture::new().await;
     let mut honest = fixture.connect_peer(1 << 20).await;
     let mut random = ChaCha8Rng::seed_from_u64(SEED);
-    for round in 0..ROUNDS {
+    for round in 0..rounds {
         let _round = Round(round);
         if random.random_ratio(1, 8) {
             mutated_handshake(&fixture, round, &mut random).await;
@@ -176,4 +174,15 @@ async fn two_thousand_mutated_sessions_are_harmless() {
     }
     assert_eq!(fixture.reputation_change(honest.id()), 0);
     fixture.finish().await;
+}
+
+#[tokio::test]
+async fn mutated_sessions_are_harmless() {
+    mutate_sessions(200).await;
+}
+
+#[tokio::test]
+#[ignore = "slow: .ci/run runs it"]
+async fn two_thousand_mutated_sessions_are_harmless() {
+    mutate_sessions(2_000).await;
 }

@@ -123,11 +123,17 @@ fn check(seeds: std::ops::Range<u64>) {
 
 #[test]
 fn dishonest_peers_hardly_delay_a_joining_node() {
-    check(0..4);
+    check(0..1);
+}
+
+#[test]
+#[ignore = "slow: .ci/run runs it"]
+fn dishonest_peers_hardly_delay_a_joining_node_with_more_seeds() {
+    check(1..4);
 }
 
 #[test]
 #[ignore = "takes minutes"]
-fn dishonest_peers_hardly_delay_a_joining_node_with_100_seeds() {
+fn by_hand_dishonest_peers_hardly_delay_a_joining_node_with_100_seeds() {
     check(0..100);
 }

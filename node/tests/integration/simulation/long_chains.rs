@@ -56,6 +56,7 @@ fn reaches(net: &mut Net, node: usize, chain: &Builder) -> bool {
 }
 
 #[test]
+#[ignore = "slow: .ci/run runs it"]
 fn snapshot_join_survives_peers_that_come_and_go() {
     let (_, chain) = long_chain(3 * MAX_HEADERS + 500);
     let snapshot = snapshot_of(&chain);
@@ -82,6 +83,7 @@ fn snapshot_join_survives_peers_that_come_and_go() {
 }
 
 #[test]
+#[ignore = "slow: .ci/run runs it"]
 fn blocks_follow_more_headers_than_the_limit_if_no_peer_offers_a_snapshot() {
     let (_, chain) = long_chain(UNVALIDATED_HEADERS + MAX_HEADERS);
     let mut net = network_after(&chain, 1);
@@ -119,6 +121,7 @@ fn reorg_may_be_deeper_than_the_bodies_in_memory() {
 }
 
 #[test]
+#[ignore = "slow: .ci/run runs it"]
 fn reorg_may_be_deeper_than_the_limit_of_headers() {
     follow_reorg_of(UNVALIDATED_HEADERS + 100);
 }
@@ -140,6 +143,7 @@ fn heavy_and_long() -> (Builder, Builder) {
 }
 
 #[test]
+#[ignore = "slow: .ci/run runs it"]
 fn only_a_peer_that_the_node_has_dialed_may_outweigh_heavy_blocks_with_many_light_ones() {
     let (heavy, long) = heavy_and_long();
     let is_penalty =

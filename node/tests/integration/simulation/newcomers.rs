@@ -120,14 +120,26 @@ impl Trial {
     }
 }
 
+fn run_trials(seeds: std::ops::Range<u64>) {
+    for seed in seeds {
+        Trial::draw(seed).run();
+    }
+}
+
 #[test]
 fn newcomer_catches_up_on_any_line() {
-    (0..16).for_each(|seed| Trial::draw(seed).run());
+    run_trials(0..3);
+}
+
+#[test]
+#[ignore = "slow: .ci/run runs it"]
+fn newcomer_catches_up_on_more_lines() {
+    run_trials(3..16);
 }
 
 #[test]
 #[ignore = "takes minutes"]
-fn newcomer_catches_up_on_many_more_lines() {
+fn by_hand_newcomer_catches_up_on_many_more_lines() {
     (16..200).for_each(|seed| Trial::draw(seed).run());
 }
 

@@ -14,6 +14,7 @@ fn chain(seal: SealKind) -> Arc<ChainSpec> {
 
 /// A miner that learns of a block late has lost time, as in a search. Payments renew the templates, which must not matter.
 #[test]
+#[ignore = "slow: .ci/run runs it"]
 fn chain_grows_under_delay_as_with_proof_of_work() {
     let heights = [SealKind::Work, SealKind::Clock].map(|seal| {
         let mut net = Net::new(chain(seal), 31);
@@ -90,6 +91,7 @@ fn miner_waits_until_the_clock_reaches_the_chain() {
 
 /// With a block time above 5 s, the rules do not allow dates that keep the difficulty.
 #[test]
+#[ignore = "slow: .ci/run runs it"]
 fn chain_goes_on_after_many_blocks_on_request() {
     // Also if the node that was asked does not mine itself.
     for mining in [Some(Mining { tries_per_second: 5 }), None] {
@@ -165,6 +167,7 @@ fn each_request_for_a_block_gives_one() {
 
 /// The work of a chain is the number of hashes that it took. Payments renew the template each second, which must not cost hashes.
 #[test]
+#[ignore = "slow: .ci/run runs it"]
 fn miners_make_the_configured_number_of_tries() {
     for rate in [1, 10, 50, 333] {
         let spec = (*spec(1)).clone().with_miners(50_000 / rate, rate);

@@ -132,6 +132,7 @@ mod tests {
     }
 
     #[test]
+    #[ignore = "slow: .ci/run runs it"]
     fn default_strategy_earns_what_eyal_and_sirer_derived() {
         for (a, g) in [(0.25, 0.5), (0.35, 0.0), (0.4, 0.0), (0.4, 1.0)] {
             let formula =

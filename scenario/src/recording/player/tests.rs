@@ -438,6 +438,7 @@ fn other_files_are_rejected() {
 }
 
 #[test]
+#[ignore = "slow: .ci/run runs it"]
 fn seeking_in_a_large_file_starts_at_a_checkpoint() {
     const LINES: u64 = 200_000;
     let connection = ConnectionId(1);

@@ -234,6 +234,7 @@ fn header_flood_is_not_stored_and_ends_the_connection() {
 /// Eight hours of cheap headers have more work than the first honest block, but honest nodes continue to mine on blocks that they
 /// have.
 #[test]
+#[ignore = "slow: .ci/run runs it"]
 fn header_flood_does_not_stop_a_young_chain() {
     let mut net = Net::with_history(4, &[(AttackKind::HeaderFlood, None)], 15, 8 * 3_600 * SECOND, Duration::ZERO);
     net.check(120 * SECOND, 8);
@@ -287,6 +288,7 @@ fn blocks_between_pools(operators: [Option<&str>; 2]) -> (usize, usize) {
 }
 
 #[test]
+#[ignore = "slow: .ci/run runs it"]
 fn only_pools_of_one_operator_share_secret_blocks() {
     let (all, secret) = blocks_between_pools([None, None]);
     assert!(all > 50 && secret > all / 2, "one pool: {secret} of {all}");
@@ -317,6 +319,7 @@ fn honest_share(operators: [&str; 2]) -> usize {
 }
 
 #[test]
+#[ignore = "slow: .ci/run runs it"]
 fn pools_of_a_preset_are_independent_if_their_operators_differ() {
     // Together, they earn far more than their share. Each alone earns less.
     let (one, two) = (honest_share(["red", "red"]), honest_share(["red", "blue"]));
@@ -479,9 +482,8 @@ fn colluders_spread_only_addresses_of_each_other() {
     assert_eq!(first.union(&second).count(), 23);
 }
 
-#[test]
-fn headers_without_bodies_do_not_split_the_network() {
-    for seed in 0..30 {
+fn withhold_bodies(seeds: std::ops::Range<u64>) {
+    for seed in seeds {
         let mut net = Net::new(3, &[(AttackKind::WithheldBodies, None)], seed);
         let honest = net.honest;
         let is_attacked = |sim: &Simulation| {
@@ -502,4 +504,15 @@ fn headers_without_bodies_do_not_split_the_network() {
         assert!(net.sim.run_until(40 * SECOND, SECOND, grows), "seed {seed}: the chain does not grow");
         net.check(SECOND, height + 1);
     }
+}
+
+#[test]
+fn headers_without_bodies_do_not_split_the_network() {
+    withhold_bodies(0..3);
+}
+
+#[test]
+#[ignore = "slow: .ci/run runs it"]
+fn headers_without_bodies_do_not_split_the_network_with_more_seeds() {
+    withhold_bodies(3..30);
 }

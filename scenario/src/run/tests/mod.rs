@@ -216,12 +216,11 @@ fn expectation_reports(run: &Run) -> Vec<RunEvent> {
     lines
 }
 
-#[test]
-fn lasting_partition_misses_same_tip_with_every_seed() {
+fn check_lasting_partition(seeds: std::ops::Range<u64>) {
     // Long before the deadline, and so late that often no node finds a block after it.
     for at in ["5s", "39900ms"] {
         let text = SMALL.replace(r#"at = "5s""#, &format!("at = \"{at}\"")).replace(r#", for = "5s" }"#, " }");
-        for seed in 0..20 {
+        for seed in seeds.clone() {
             let line = &simulate(&text, seed, Speed::FULL, Vec::new()).outcome.lines[0];
             assert_eq!(
                 (line.text.as_str(), line.verdict),
@@ -233,11 +232,32 @@ fn lasting_partition_misses_same_tip_with_every_seed() {
 }
 
 #[test]
-fn healed_partition_meets_same_tip_with_every_seed() {
-    for seed in 0..20 {
+fn lasting_partition_misses_same_tip() {
+    check_lasting_partition(0..2);
+}
+
+#[test]
+#[ignore = "slow: .ci/run runs it"]
+fn lasting_partition_misses_same_tip_with_every_seed() {
+    check_lasting_partition(2..20);
+}
+
+fn check_healed_partition(seeds: std::ops::Range<u64>) {
+    for seed in seeds {
         let line = &simulate(SMALL, seed, Speed::FULL, Vec::new()).outcome.lines[0];
         assert_eq!(line.verdict, Verdict::Met, "seed {seed}: {}", line.measured);
     }
+}
+
+#[test]
+fn healed_partition_meets_same_tip() {
+    check_healed_partition(0..2);
+}
+
+#[test]
+#[ignore = "slow: .ci/run runs it"]
+fn healed_partition_meets_same_tip_with_every_seed() {
+    check_healed_partition(2..20);
 }
 
 #[test]
@@ -622,6 +642,7 @@ fn runs_on_sockets_start_after_their_chain_is_mined() {
 }
 
 #[test]
+#[ignore = "slow: .ci/run runs it"]
 fn what_is_published_of_a_timeline_grows_no_faster_than_the_timeline() {
     let published = |entries: usize| {
         let entry =

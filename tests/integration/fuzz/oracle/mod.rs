@@ -92,12 +92,25 @@ const SITUATIONS: u64 = Situation::VARIANTS.len() as u64;
 
 #[test]
 fn what_users_are_told_is_true() {
+    use Situation::{Bans, CleanStop, Download, OneNode, SecondNodeJoins};
+
+    for situation in [OneNode, SecondNodeJoins, Download, Bans, CleanStop] {
+        let checked = check_scenario(&situations::generate(situation as u64)).checked;
+        for claim in situation.claims() {
+            assert!(checked.keys().any(|(found, _)| *found == claim), "{claim:?} never came up in {situation:?}");
+        }
+    }
+}
+
+#[test]
+#[ignore = "slow: .ci/run runs it"]
+fn what_users_are_told_is_true_in_every_situation() {
     check_seeds(0..3 * SITUATIONS);
 }
 
 #[test]
 #[ignore = "takes minutes: run it manually, in release mode"]
-fn what_users_are_told_is_true_in_a_thousand_scenarios() {
+fn by_hand_what_users_are_told_is_true_in_a_thousand_scenarios() {
     let number = |variable: &str| std::env::var(variable).ok()?.parse::<u64>().ok();
     let count = number("SCENARIOS").unwrap_or(1_000);
     let first = number("FIRST_SEED").unwrap_or(0);

@@ -88,6 +88,7 @@ fn run_together(wide: &str, narrow: &str) -> Option<String> {
 }
 
 #[test]
+#[ignore = "slow: .ci/run runs it"]
 fn columns_do_not_run_together() {
     let snapshots =
         [snapshots::partitioned(snapshots::TICK), snapshots::downloading(snapshots::TICK), snapshots::regions(snapshots::TICK)];

@@ -176,6 +176,7 @@ fn missed_expectation_without_a_protocol_opens_the_expectations() {
 }
 
 #[test]
+#[ignore = "slow: .ci/run runs it"]
 fn diagram_fits_any_screen() {
     for count in [1, 3, 40] {
         let mut run = elections(3.max(count));

@@ -288,6 +288,7 @@ fn ascii_mode_writes_only_ascii() {
 }
 
 #[test]
+#[ignore = "slow: .ci/run runs it"]
 fn every_size_can_be_drawn() {
     let mut snapshots = vec![Snapshot::default()];
     snapshots.extend([1, 2, 8].map(|count| snapshots::cluster(count, snapshots::TICK)));

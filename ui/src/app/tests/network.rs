@@ -117,6 +117,7 @@ fn cells_in_matrix(picture: &str) -> usize {
 }
 
 #[test]
+#[ignore = "slow: .ci/run runs it"]
 fn no_picture_drops_a_link_silently() {
     let mut seen = BTreeSet::new();
     let shapes = [(2, 1), (8, 1), (8, 7), (12, 2), (12, 6), (16, 9), (40, 1), (40, 5), (60, 4), (1_000, 3)];

@@ -41,12 +41,18 @@ fn commit_batches(disk: &SimulatedDisk) -> Run {
 
 #[test]
 fn power_failure_loses_no_committed_batch() {
+    fail_at_each(22);
+}
+
+#[test]
+#[ignore = "slow: .ci/run runs it"]
+fn power_failure_at_more_steps_loses_no_committed_batch() {
     fail_at_each(5);
 }
 
 #[test]
 #[ignore = "takes a minute"]
-fn power_failure_at_any_step_loses_no_committed_batch() {
+fn by_hand_power_failure_at_any_step_loses_no_committed_batch() {
     fail_at_each(1);
 }
 

@@ -258,8 +258,7 @@ fn file_that_is_not_a_database_is_an_error() {
 }
 
 /// A single damaged byte leads to an error or has no effect.
-#[test]
-fn damaged_data_is_never_returned() {
+fn damage_bytes(count: usize) {
     let directory = tempfile::tempdir().unwrap();
     let mut chain = Chain::new();
     let mut store = open(directory.path());
@@ -270,7 +269,7 @@ fn damaged_data_is_never_returned() {
     // Most of a new file is zeros.
     let used: Vec<usize> = (0..good.len()).filter(|&offset| good[offset] != 0).collect();
     let mut errors = 0;
-    for offset in used.iter().step_by(used.len() / 400) {
+    for offset in used.iter().step_by(used.len() / count) {
         let mut bytes = good.clone();
         bytes[*offset] ^= 0x41;
         std::fs::write(&file, &bytes).unwrap();
@@ -293,15 +292,26 @@ fn damaged_data_is_never_returned() {
             Err(_) => errors += 1,
         }
     }
-    assert!(errors > 20, "{errors}");
+    assert!(errors > count / 20, "{errors}");
 }
 
-/// Prints the memory and time that the store takes: `cargo test --release --test unit store::disk::tests::memory -- --ignored
+#[test]
+fn damaged_data_is_never_returned() {
+    damage_bytes(60);
+}
+
+#[test]
+#[ignore = "slow: .ci/run runs it"]
+fn damaged_data_is_never_returned_from_more_places() {
+    damage_bytes(400);
+}
+
+/// Prints the memory and time that the store takes: `cargo test --release --lib store::disk::tests::by_hand_memory -- --ignored
 /// --nocapture`.
 #[test]
 #[ignore = "measures the whole process, so it must run alone"]
 #[cfg(target_os = "linux")]
-fn memory() {
+fn by_hand_memory() {
     let resident = || {
         let status = std::fs::read_to_string("/proc/self/status").unwrap();
         let line = status.lines().find(|line| line.starts_with("VmRSS")).unwrap().to_owned();
@@ -343,7 +353,7 @@ fn memory() {
 /// Needs a file system of a few MiB in `RUMORMILL_TEST_SMALL_DISK` (`mount -t tmpfs -o size=4m tmpfs <directory>`).
 #[test]
 #[ignore = "needs a small file system"]
-fn commit_to_a_real_full_disk_can_be_retried() {
+fn by_hand_commit_to_a_real_full_disk_can_be_retried() {
     let directory = std::env::var_os("RUMORMILL_TEST_SMALL_DISK").unwrap();
     let directory = Path::new(&directory);
     let filler = directory.join("filler");

@@ -193,6 +193,7 @@ fn block_of_a_miner_that_is_not_watched_has_no_time_and_a_gap_in_its_path() {
 }
 
 #[test]
+#[ignore = "slow: .ci/run runs it"]
 fn history_of_a_day_is_as_small_as_that_of_an_hour() {
     let mut node = node();
     let mut size_after = |seconds: std::ops::RangeInclusive<u64>| {
@@ -225,6 +226,7 @@ fn leaves(value: &Value, path: &str, visit: &mut dyn FnMut(&str, &Value)) {
 }
 
 #[test]
+#[ignore = "slow: .ci/run runs it"]
 fn history_can_contain_anything() {
     let mut node = node();
     (1..=12).for_each(|second| live_with(&mut node, second, 1));

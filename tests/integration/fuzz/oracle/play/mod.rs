@@ -217,6 +217,7 @@ fn play_at_random(seed: u64) {
 }
 
 #[test]
+#[ignore = "slow: .ci/run runs it"]
 fn random_actions_are_shown_or_refused_and_the_nodes_agree_once_they_are_undone() {
     for seed in 0..4 {
         play_at_random(seed);
@@ -225,7 +226,7 @@ fn random_actions_are_shown_or_refused_and_the_nodes_agree_once_they_are_undone(
 
 #[test]
 #[ignore = "takes minutes: run it manually"]
-fn random_actions_with_many_seeds() {
+fn by_hand_random_actions_with_many_seeds() {
     for seed in 4..100 {
         play_at_random(seed);
     }
