@@ -3,8 +3,11 @@
 use super::*;
 use crate::style::palette::ColorDepth;
 use rumormill_scenario::Preset;
+use rumormill_scenario::run::LiveSimulation;
 use rumormill_scenario::state::model::RunSnapshot;
-use rumormill_scenario::testing::played::played_preset;
+use std::collections::BTreeMap;
+use std::rc::Rc;
+use std::sync::LazyLock;
 use std::time::Duration;
 
 const SLOW_LINE: &str = r#"
@@ -37,8 +40,25 @@ latency = "20ms"
 
 const LATE: u32 = 5;
 
+/// The run at one of the moments that the tests look at. It is played once, because mining its chain takes seconds.
 fn after(seconds: u64) -> RunSnapshot {
-    played_preset(&Preset::parse("slow-line", SLOW_LINE).unwrap(), Duration::from_secs(seconds))
+    static MOMENTS: LazyLock<BTreeMap<u64, RunSnapshot>> = LazyLock::new(|| play(&[3, 18, 40]));
+    MOMENTS[&seconds].clone()
+}
+
+fn play(moments: &[u64]) -> BTreeMap<u64, RunSnapshot> {
+    let preset = Preset::parse("slow-line", SLOW_LINE).unwrap();
+    let mut run = LiveSimulation::start(preset, None, Rc::new(|_, _| String::new()));
+
+    let mut snapshots = BTreeMap::new();
+    for &second in moments {
+        run.skip_to(Duration::from_secs(second));
+        while run.is_skipping() {
+            run.turn();
+        }
+        snapshots.insert(second, run.run_snapshot(Duration::ZERO));
+    }
+    snapshots
 }
 
 fn sync_view(snapshot: RunSnapshot, keys: &str) -> App {
