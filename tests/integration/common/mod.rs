@@ -19,7 +19,7 @@ use std::time::{Duration, Instant};
 pub(crate) const TIMEOUT: Duration = Duration::from_secs(90);
 
 /// Timeout for a whole command. A protocol program waits for a core at each event, which is slow beside the sweeps of other tests.
-const COMMAND_TIMEOUT: Duration = Duration::from_secs(600);
+const COMMAND_TIMEOUT: Duration = Duration::from_secs(1_800);
 
 /// The built binary, without configuration from this environment.
 pub(crate) fn rumormill() -> Command {

@@ -36,7 +36,7 @@ fn factor(number: usize, figure: StageFigure, settings: &[&str]) -> f64 {
 
 macro_rules! causes {
     ($($(#[doc = $cause:literal])+ $name:ident: $check:expr;)*) => {
-        $($(#[doc = $cause])+ #[test] #[ignore = "slow: .ci/run runs it"] fn $name() { assert!($check); })*
+        $($(#[doc = $cause])+ #[test] #[ignore = "slow: .ci/run all runs it"] fn $name() { assert!($check); })*
     };
 }
 

@@ -22,6 +22,9 @@ pub(super) const DESKTOP: Size = (130, 40);
 /// Enough for the description of a run to have gone, as it has after twenty seconds.
 const SNAPSHOTS_UNTIL_THEN: u32 = 80;
 
+/// The dashboard ignores a key that would dismiss a slide sooner than this.
+const REACTION_TIME: Duration = Duration::from_millis(400);
+
 pub(super) struct Presenter {
     run: LiveSimulation,
     pub app: App,
@@ -91,6 +94,11 @@ impl Presenter {
     }
 
     pub(super) fn press(&mut self, code: KeyCode) {
+        let goes_on = matches!(code, KeyCode::Right | KeyCode::PageDown | KeyCode::Char(' '));
+        if goes_on && self.app.waits_on_slide() {
+            self.app.animate(REACTION_TIME);
+        }
+
         if let Some(command) = self.app.respond(&Input::Key(Key { code, control: false }).into()) {
             self.command(command);
         }
@@ -137,7 +145,9 @@ impl Presenter {
     pub(super) fn go_to(&mut self, words: &str) {
         while !self.note().contains(words) {
             assert!(!self.is_at_end(), "no note says {words:?}; the last is {:?}", self.note());
+            let slide = self.shown().slide;
             self.next();
+            assert_ne!(self.shown().slide, slide, "the story is stuck at {:?}", self.note());
         }
     }
 
