@@ -31,14 +31,14 @@ jobs:
   # installed, or if Wine or Chromium doesn't start. The job's summary lists what a run has skipped.
   checks:
     runs-on: ubuntu-24.04
-    timeout-minutes: 90
+    timeout-minutes: 120
     steps:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
       - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --no-self-update
       # Ubuntu's AppArmor restricts them, but Chromium's sandbox, .ci/like-macos and tests/system/readme.sh need them.
       - name: Allow unprivileged user namespaces
         run: sudo sysctl --write kernel.apparmor_restrict_unprivileged_userns=0
-      - run: .ci/run | tee "$RUNNER_TEMP/checks.log"
+      - run: .ci/run all | tee "$RUNNER_TEMP/checks.log"
       - name: List what was skipped
         if: always()
         run: |
