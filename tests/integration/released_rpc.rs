@@ -57,7 +57,7 @@ impl Server {
             "events" => json!(["reorg"]),
             "address" => json!(self.address),
             "change" => json!({ "cut": true }),
-            "behavior" => json!("spam"),
+            "how" => json!("spam"),
             "level" => json!("info"),
             "protocol" | "kind" => json!("test"),
             "signature" => json!("ab".repeat(64)),

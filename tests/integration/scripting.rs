@@ -161,16 +161,19 @@ fn rpc_explains_a_method_without_a_node() {
 }
 
 #[test]
+#[ignore = "slow: .ci/run runs it"]
 fn status_waits_for_the_end_of_a_download() {
     let home = tempfile::tempdir().unwrap();
     let home = home.path();
     let _source = start_in(home, "node 0 --data-dir source --no-mine");
     let address = status_field(home, "source", "address");
-    output_of(home, "rpc mining_mine blocks=100 --node source");
+    for _ in 0..3 {
+        output_of(home, "rpc mining_mine blocks=100 --node source");
+    }
 
-    let _late = start_in(home, &format!("node 0 {address} --data-dir late --no-mine --sync-bandwidth 8kB/s"));
+    let _late = start_in(home, &format!("node 0 {address} --data-dir late --no-mine --sync-bandwidth 32kB/s"));
     let status: Value = serde_json::from_str(&output_of(home, "status late --wait --json")).unwrap();
-    assert_eq!(status["height"], 100);
+    assert_eq!(status["height"], 300);
 }
 
 #[cfg(unix)]
