@@ -4,7 +4,7 @@ use super::presenter::{DESKTOP, PROJECTOR, Presenter};
 use super::{demo, lesson, small_preset};
 use rumormill_scenario::Preset;
 use rumormill_scenario::state::model::UserCommand;
-use rumormill_ui::{Input, Key, KeyCode, KeyMap, Options};
+use rumormill_ui::{Input, Key, KeyCode, KeyMap, Options, Switching};
 use std::time::Duration;
 
 /// Three notes, of which the last two come at the same moment and the last doesn't ask for a pause.
@@ -73,7 +73,7 @@ fn key_pressed_as_a_slide_arrives_does_not_dismiss_it() {
 
 #[test]
 fn ending_offers_the_next_demo() {
-    const OFFER: &str = "Next demo: rumormill cluster majority-attack";
+    const OFFER: &str = "Next demo: majority-attack. Press O to start it";
 
     let mut presenter = Presenter::of_demo(&demo("double-spend", &[]));
     while !presenter.is_at_end() {
@@ -85,6 +85,10 @@ fn ending_offers_the_next_demo() {
     presenter.press(KeyCode::Right);
     let screen = presenter.screen(PROJECTOR);
     assert!(screen.contains("the end") && screen.contains(OFFER), "{screen}");
+
+    presenter.app.set_switching(Switching::Refused("it is being recorded"));
+    let screen = presenter.screen(PROJECTOR);
+    assert!(screen.contains("Next demo: rumormill cluster majority-attack"), "{screen}");
 }
 
 #[test]

@@ -56,7 +56,7 @@ fn check_deck(mut presenter: Presenter, subject: &[&str]) -> Vec<Slide> {
         slides.push(slide(&mut presenter));
         if presenter.is_at_end() {
             let sequel = presenter.shown().stage.as_ref().and_then(|stage| stage.sequel.as_ref());
-            if sequel.is_some_and(|sequel| !screen.contains(&sequel.command())) {
+            if sequel.is_some_and(|sequel| !screen.contains(&presenter.offer_of(sequel))) {
                 faults.push(format!("the ending doesn't offer {sequel:?}:\n{screen}"));
             }
             break;

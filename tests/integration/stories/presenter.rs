@@ -7,6 +7,7 @@ use ratatui::style::Modifier;
 use ratatui::symbols::pixel::QUADRANTS;
 use ratatui::widgets::{Clear, Widget as _};
 use rumormill_scenario::Preset;
+use rumormill_scenario::preset::Sequel;
 use rumormill_scenario::preset::lessons::LessonRuns;
 use rumormill_scenario::run::{LiveSimulation, SaveRun};
 use rumormill_scenario::state::model::{RunCommand, Snapshot, UserCommand};
@@ -169,6 +170,11 @@ impl Presenter {
         } else {
             self.shown().stage.as_ref().is_some_and(|stage| stage.is_over())
         }
+    }
+
+    /// How the ending names what comes next. Only a demo's dashboard can start it.
+    pub(super) fn offer_of(&self, sequel: &Sequel) -> String {
+        if self.run.is_lesson() { sequel.command() } else { format!("{}. Press O", sequel.choice().unwrap().name()) }
     }
 
     /// The preset of the current run.

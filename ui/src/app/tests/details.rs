@@ -183,10 +183,17 @@ fn spread_of_a_block_tells_that_it_is_slow() {
 fn footer_invites_play_on_narrow_screens() {
     let cluster = snapshots::cluster(8, snapshots::TICK);
     let class = Snapshot { ranking: Some(Vec::new()), ..cluster.clone() };
-    for snapshot in [cluster, class] {
-        let shown = text(&drawn(&mut app_with(ThemeName::Default, GlyphSet::Unicode, snapshot), 80, 24));
+    for (snapshot, switching, offer) in [
+        (cluster.clone(), Switching::Allowed, "O presets"),
+        (cluster, Switching::Refused("it is being recorded"), "$ pay"),
+        (class, Switching::Unsupported, "$ pay"),
+    ] {
+        let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, snapshot);
+        app.set_switching(switching);
+
+        let shown = text(&drawn(&mut app, 80, 24));
         let footer = shown.lines().last().unwrap();
-        assert!(["p partition", "$ pay", "? help"].iter().all(|hint| footer.contains(hint)), "{footer}");
+        assert!(["p partition", offer, "? help"].iter().all(|hint| footer.contains(hint)), "{footer}");
     }
 }
 

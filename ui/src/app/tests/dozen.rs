@@ -132,7 +132,8 @@ fn event_opens_the_log_of_its_node_at_its_time() {
         );
     }
     let mut app = showing(run.run_snapshot(20_000));
-    press(&mut app, "wj\n");
+    // The crash is the older of the two parts of the restart.
+    press(&mut app, "w\njj\n");
 
     let page = screen(&mut app, (80, 24));
     let marked = page.lines().find(|line| line.starts_with('▎')).unwrap_or_default();

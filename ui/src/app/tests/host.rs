@@ -54,7 +54,8 @@ pub(super) fn app_with(theme: ThemeName, glyphs: GlyphSet, sample: impl Sample) 
     let run = sample.into_run();
     let mut app = App::new(options(theme, glyphs));
 
-    let is_live_cluster = run.kind == RunKind::Experiment && run.seed.is_some() && run.recording.is_none();
+    let is_live_cluster =
+        run.kind == RunKind::Experiment && run.seed.is_some() && run.recording.is_none() && run.ranking.is_none();
     if is_live_cluster {
         app.set_switching(Switching::Allowed);
     }

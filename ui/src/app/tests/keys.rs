@@ -330,7 +330,8 @@ fn check_run_key(app: &mut App, action: Action) {
         }
         Action::DoubleSpend => {
             assert_eq!(act(app, action), None, "it opens a pop-up");
-            let attack = RunCommand::DoubleSpend { attacker: 0, attempt: DoubleSpend::against(1), share: 750_000 };
+            let attempt = DoubleSpend { give_up: 6, ..DoubleSpend::against(1) };
+            let attack = RunCommand::DoubleSpend { attacker: 0, attempt, share: 750_000 };
             assert_eq!(act(app, Action::Confirm), Some(attack));
         }
         Action::RemoveNode | Action::HashPower => {

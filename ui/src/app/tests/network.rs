@@ -116,12 +116,9 @@ fn cells_in_matrix(picture: &str) -> usize {
     pairs.len()
 }
 
-#[test]
-#[ignore = "slow: .ci/run runs it"]
-fn no_picture_drops_a_link_silently() {
+fn check_pictures(shapes: &[(u32, u32)]) {
     let mut seen = BTreeSet::new();
-    let shapes = [(2, 1), (8, 1), (8, 7), (12, 2), (12, 6), (16, 9), (40, 1), (40, 5), (60, 4), (1_000, 3)];
-    for ((nodes, dials), groups) in shapes.into_iter().flat_map(|shape| [1, 3, 7].map(|groups| (shape, groups))) {
+    for ((nodes, dials), groups) in shapes.iter().copied().flat_map(|shape| [1, 3, 7].map(|groups| (shape, groups))) {
         let whole = network(nodes, dials, groups.min(nodes));
         let settings = [(whole.clone(), ""), (whole.clone(), "t"), (on_stage(whole), "")];
         for ((snapshot, keys), size) in settings.iter().flat_map(|setting| SCREENS.map(|size| (setting, size))) {
@@ -129,6 +126,17 @@ fn no_picture_drops_a_link_silently() {
         }
     }
     assert_eq!(Vec::from_iter(seen), ["boxes", "graph", "matrix", "no lines"]);
+}
+
+#[test]
+fn no_picture_drops_a_link_silently() {
+    check_pictures(&[(8, 1), (12, 6), (60, 4)]);
+}
+
+#[test]
+#[ignore = "slow: .ci/run runs it"]
+fn no_picture_drops_a_link_silently_in_any_network() {
+    check_pictures(&[(2, 1), (8, 1), (8, 7), (12, 2), (12, 6), (16, 9), (40, 1), (40, 5), (60, 4), (1_000, 3)]);
 }
 
 /// Returns the kind of the picture.

@@ -42,6 +42,8 @@ pub(super) fn check_slide_key(action: Action) {
     first.story[0].scene.pause = true;
     let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, first.clone());
     show(&mut app, Snapshot { slide: 2, ..first });
+    // A key that arrives together with a slide doesn't dismiss it.
+    app.animate(Duration::from_secs(1));
 
     let command = act(&mut app, action);
     match action {
