@@ -191,3 +191,20 @@ fn peer_that_downloads_a_long_chain_gets_more_time_for_its_pong() {
         assert!(test.was_closed(2));
     }
 }
+
+/// With only the tip, a peer on another branch would have to send its headers from genesis.
+#[test]
+fn request_for_headers_names_the_blocks_below_the_tip() {
+    let mut test = TestNode::new(Config::default());
+    let blocks = chain_of(&test, 20);
+    let known = &blocks[..5];
+    test.connect_with_chain(1, known);
+    test.serve(1, known);
+
+    test.connect_with_chain(2, &blocks);
+    let mut locator: Vec<_> = known.iter().rev().map(|block| block.id()).collect();
+    locator.push(test.spec.genesis_id());
+
+    let sent = test.take_sent(2);
+    assert!(sent.contains(&Arc::new(Message::GetHeaders { locator })), "{sent:?}");
+}
