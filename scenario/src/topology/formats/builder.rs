@@ -1,6 +1,6 @@
 //! Joins the nodes and links of a file to a network.
 
-use super::columns::{Column, Field, is_drawing};
+use super::columns::{Column, Field, is_common_node_name, is_drawing};
 use super::near_matrix::is_total;
 use super::remarks::{Remarks, Unit};
 use super::values::{Numbers, Quantity, Signed, Unclear, is_infinite, is_missing, without_numpy};
@@ -134,6 +134,20 @@ impl Builder {
             self.remarks.name(column, name);
         } else if !is_drawing(name) && !self.unused.iter().any(|known| known == name) && self.unused.len() < limits::DEPTH {
             self.unused.push(name.to_owned());
+        }
+    }
+
+    /// Whether a link can be expected to lead to this id. If the file has described its nodes, only these count.
+    pub(super) fn is_likely_node(&self, id: &str) -> bool {
+        self.ids.contains_key(id) || self.described == 0 && is_common_node_name(id)
+    }
+
+    /// Warns if the links that were read suggest that their header was a link too.
+    pub(super) fn check_header(&mut self, names: &[&str]) {
+        let [source, target] = names else { return };
+        if names.iter().any(|name| is_common_node_name(name) && self.ids.contains_key(*name)) {
+            let what = format!("{source:?} and {target:?} are read as a header, but could be a link");
+            self.remarks.warnings.push((what, "begin the links with a header that calls the columns source and target"));
         }
     }
 

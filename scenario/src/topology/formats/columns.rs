@@ -184,6 +184,11 @@ pub(super) fn has_both_ends(columns: &[Option<Column>]) -> bool {
     [Field::Source, Field::Target].iter().all(|end| columns.iter().flatten().any(|column| column.field == *end))
 }
 
+/// Whether this name for an end of links is also a common name for a node.
+pub(super) fn is_common_node_name(name: &str) -> bool {
+    ["node1", "node2", "nodea", "nodeb", "u", "v"].contains(&&*compact(name))
+}
+
 /// Whether nobody expects an effect of this name.
 pub(super) fn is_drawing(name: &str) -> bool {
     DRAWING.contains(&&*compact(name))

@@ -2,7 +2,8 @@
 
 use super::builder::{Builder, Values};
 use super::columns::{Column, Field, has_both_ends, names_nodes};
-use super::{Mistake, limits};
+use super::values::{begins_with_number, is_infinite, is_missing, without_numpy};
+use super::{Mistake, edge_list, limits};
 use csv::{ReaderBuilder, StringRecord};
 
 /// Lines that may be above the first table, such as a title.
@@ -34,13 +35,54 @@ impl Table {
         self.header.iter().filter(|name| !name.trim().is_empty()).count() == 1
     }
 
+    /// Whether a record is this header again, as in files that were joined.
+    fn is_repeated_by(&self, record: &StringRecord) -> bool {
+        names(record).eq(names(&self.header))
+    }
+
+    /// Whether a record that names columns is a link in this table all the same, such as `node1,node2,10`.
+    fn has_link(&self, record: &StringRecord, builder: &Builder) -> bool {
+        let mut likely_nodes = 0;
+        let mut has_number = false;
+
+        for (position, cell) in record.iter().map(plain).enumerate() {
+            let field = self.columns.get(position).copied().flatten().map(|column| column.field);
+            let value = without_numpy(cell);
+
+            if matches!(field, Some(Field::Source | Field::Target)) {
+                likely_nodes += usize::from(builder.is_likely_node(cell));
+                continue;
+            }
+            if is_missing(value) || is_infinite(value) {
+                continue;
+            }
+
+            let Some(name) = self.header.get(position) else { return false };
+            if cell == name.trim() {
+                return false;
+            }
+
+            let needs_number = field.and_then(Field::quantity).is_some();
+            if begins_with_number(value) {
+                has_number = true;
+            } else if needs_number || field.is_none() && Column::of_links(cell).is_some() {
+                return false;
+            }
+        }
+
+        has_number || likely_nodes >= 2
+    }
+
     /// The table that a record in this one begins.
-    fn next(&self, record: &StringRecord) -> Option<Self> {
+    fn next(&self, record: &StringRecord, builder: &Builder) -> Option<Self> {
         if !self.is_of_links {
             return Self::of(record).filter(|next| next.is_of_links);
         }
         // Most files have far more links than nodes, so a quick look decides whether to look closer.
         let next = record.iter().any(names_nodes).then(|| Self::of(record))??;
+        if self.has_link(record, builder) {
+            return None;
+        }
         // A node can be called `node`, but then its link has another end, which is no name of a column.
         (next.columns.iter().flatten().count() > 1 || next.is_only_names()).then_some(next)
     }
@@ -54,7 +96,9 @@ pub(super) fn read(text: &str, mut builder: Builder) -> Result<Builder, Mistake>
         .flexible(true)
         .comment(Some(b'#'))
         .from_reader(&text.as_bytes()[at..]);
-    let (start, mut record, mut has_links) = (at, StringRecord::new(), false);
+    let start = at;
+    let mut record = StringRecord::new();
+    let mut links_header = None;
     builder.numbers.delimiter = Some(delimiter);
     let mut table: Option<Table> = None;
     while reader.read_record(&mut record).map_err(|error| Mistake::new(at, error.to_string()))? {
@@ -64,14 +108,16 @@ pub(super) fn read(text: &str, mut builder: Builder) -> Result<Builder, Mistake>
         if is_cut || record.iter().any(|cell| cell.len() > limits::VALUE) {
             return Err(Mistake::new(first, "a cell in this line does not end: is a quotation mark missing?"));
         }
-        if record.iter().all(|cell| cell.trim().is_empty()) || table.as_ref().is_some_and(|table| record == table.header) {
+        if record.iter().all(|cell| cell.trim().is_empty()) || table.as_ref().is_some_and(|table| table.is_repeated_by(&record)) {
             continue;
         }
-        if let Some(next) = table.as_ref().map_or_else(|| Table::of(&record), |table| table.next(&record)) {
-            has_links |= next.is_of_links;
-            // Each of several files that were joined can begin with a byte order mark.
-            let names = next.header.iter().map(|name| name.trim_start_matches('\u{feff}').trim());
-            names.zip(&next.columns).for_each(|(name, column)| builder.name(name, *column));
+        if let Some(next) = table.as_ref().map_or_else(|| Table::of(&record), |table| table.next(&record, &builder)) {
+            if next.is_of_links {
+                links_header = Some(record.clone());
+            }
+            for (name, column) in names(&record).zip(&next.columns) {
+                builder.name(name, *column);
+            }
             table = Some(next);
             continue;
         }
@@ -95,14 +141,22 @@ pub(super) fn read(text: &str, mut builder: Builder) -> Result<Builder, Mistake>
         // Rows of a table are directions if both of them are listed, and the builder joins them.
         if *is_of_links { builder.link(values, true, first)? } else { builder.node(values, first)? }
     }
-    if !has_links {
+
+    let Some(header) = links_header else {
         return Err(Mistake::new(start, "the file has nodes but no links: append a table with the columns source and target"));
-    }
+    };
+    builder.check_header(&names(&header).collect::<Vec<_>>());
     Ok(builder)
 }
 
+/// The names in a header. Each of several files that were joined can begin with a byte order mark.
+fn names(header: &StringRecord) -> impl Iterator<Item = &str> {
+    header.iter().map(|name| name.trim_start_matches('\u{feff}').trim())
+}
+
+/// Whether a line names columns, and isn't merely a link of an edge list that looks as if it did.
 pub(super) fn has_header(text: &str) -> bool {
-    first_header(text).is_ok()
+    first_header(text).is_ok_and(|(at, _)| !edge_list::has_link_at(text, at))
 }
 
 /// Where the first header is, and what separates its cells.

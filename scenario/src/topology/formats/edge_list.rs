@@ -1,8 +1,8 @@
 //! Edge lists, as NetworkX, igraph and SNAP write them: a link in each line, usually without a header.
 
 use super::builder::{Builder, Values};
-use super::columns::{Column, Field, has_both_ends};
-use super::values::is_missing;
+use super::columns::{Column, Field, has_both_ends, is_common_node_name};
+use super::values::{begins_with_number, is_missing};
 use super::{Mistake, limits};
 
 /// A line: its position, its cells, and what is in braces after them, as in `a b {'latency': 10}`.
@@ -10,6 +10,17 @@ struct Line<'t> {
     at: usize,
     cells: Vec<&'t str>,
     attributes: &'t str,
+    has_braces: bool,
+}
+
+impl Line<'_> {
+    fn ends(&self) -> &[&str] {
+        self.cells.get(..2).unwrap_or(&self.cells)
+    }
+
+    fn shares_node_with(&self, other: &Self) -> bool {
+        self.ends().iter().any(|node| other.ends().contains(node))
+    }
 }
 
 /// The lines that aren't comments, with their positions.
@@ -30,7 +41,7 @@ fn lines(text: &str) -> impl Iterator<Item = Line<'_>> {
             Some(delimiter) => cells.trim_end().split_terminator(delimiter).map(unquote).collect(),
             None => cells.split_whitespace().map(unquote).collect(),
         };
-        Line { at, cells, attributes: attributes.trim_end_matches('}') }
+        Line { at, cells, attributes: attributes.trim_end_matches('}'), has_braces: line.contains('{') }
     })
 }
 
@@ -51,7 +62,7 @@ fn has_commas_in_names(text: &str) -> bool {
 /// Whether these are two names, followed only by values.
 fn is_link(cells: &[&str]) -> bool {
     let Some(values) = cells.get(2..) else { return false };
-    values.iter().all(|cell| is_missing(cell) || cell.starts_with(|first: char| first.is_ascii_digit() || first == '.'))
+    values.iter().all(|cell| is_missing(cell) || begins_with_number(cell))
 }
 
 /// The parts of a text between its commas. A comma between two digits belongs to a number.
@@ -86,18 +97,33 @@ fn header(line: &Line<'_>) -> Option<Vec<Option<Column>>> {
     has_both_ends(&columns).then_some(columns)
 }
 
+/// Whether the line at a position is a link, although its nodes have the names of columns, as in `node1 node2 10`.
+pub(super) fn has_link_at(text: &str, at: usize) -> bool {
+    let Some((index, line)) = lines(text).enumerate().find(|(_, line)| line.at == at) else { return false };
+    if !is_link(&line.cells) || !line.ends().iter().all(|end| is_common_node_name(end)) {
+        return false;
+    }
+
+    // A header belongs in the first line, so that one needs more evidence.
+    if index > 0 {
+        return true;
+    }
+    let has_values = line.has_braces || line.cells[2..].iter().any(|cell| begins_with_number(cell));
+    has_values && lines(text).any(|other| other.cells != line.cells && other.shares_node_with(&line))
+}
+
 /// Whether a text begins as an edge list does. A header with unknown names must not become a link.
 pub(super) fn is_edge_list(text: &str) -> bool {
     let Some(first) = lines(text).next().filter(|first| first.cells.len() >= 2) else { return false };
     let has_only_numbers = first.cells[2..].iter().all(|cell| is_missing(cell) || cell.replace(',', "").parse::<f64>().is_ok());
-    let is_connected = || lines(text).skip(1).any(|line| line.cells.iter().take(2).any(|node| first.cells[..2].contains(node)));
+    let is_connected = || lines(text).skip(1).any(|line| line.shares_node_with(&first));
     let has_numbered_nodes = first.cells[..2].iter().all(|node| node.parse::<u64>().is_ok()) && lines(text).nth(1).is_some();
     header(&first).is_some() || has_only_numbers && (has_numbered_nodes || is_connected())
 }
 
 pub(super) fn read(text: &str, mut builder: Builder) -> Result<Builder, Mistake> {
     let mut lines = lines(text).peekable();
-    let named = lines.next_if(|line| header(line).is_some());
+    let named = lines.next_if(|line| header(line).is_some() && !has_link_at(text, line.at));
     let mut columns = [Field::Source, Field::Target].map(|field| Some(Column::plain(field, true))).to_vec();
     if let Some(line) = &named {
         columns = header(line).unwrap_or(columns);
@@ -105,7 +131,7 @@ pub(super) fn read(text: &str, mut builder: Builder) -> Result<Builder, Mistake>
     }
     // The names of the attributes so far, with their meanings.
     let (mut keys, mut has_unnamed_cells): (Vec<(&str, Option<Column>)>, _) = (Vec::new(), false);
-    for Line { at, cells, attributes } in lines {
+    for Line { at, cells, attributes, .. } in lines {
         let mut values = Values::default();
         has_unnamed_cells |= cells.len() > columns.len();
         cells.into_iter().zip(&columns).filter_map(|(cell, column)| Some((cell, (*column)?))).for_each(|(cell, column)| {
@@ -122,6 +148,9 @@ pub(super) fn read(text: &str, mut builder: Builder) -> Result<Builder, Mistake>
             column.into_iter().for_each(|column| values.set(column, unquote(value), at));
         }
         builder.link(values, true, at)?;
+    }
+    if let Some(line) = &named {
+        builder.check_header(&line.cells);
     }
     if has_unnamed_cells {
         let fix = "to use them, begin the file with the names of all columns, such as source,target,latency_ms";

@@ -88,6 +88,11 @@ pub(super) fn is_missing(text: &str) -> bool {
     words.iter().any(|word| text.eq_ignore_ascii_case(word))
 }
 
+/// Whether a text begins as a number does.
+pub(super) fn begins_with_number(text: &str) -> bool {
+    text.starts_with(|first: char| first.is_ascii_digit() || first == '.')
+}
+
 /// Whether a text is what they write for infinity.
 pub(super) fn is_infinite(text: &str) -> bool {
     ["inf", "+inf", "infinity"].iter().any(|word| text.eq_ignore_ascii_case(word))

@@ -1,3 +1,5 @@
+mod headers;
+
 use super::*;
 use proptest::prelude::*;
 
