@@ -357,13 +357,15 @@ mod tests {
         assert_eq!(drain(&mut outbox), ["block", "started", "late"]);
     }
 
+    const URGENT_BYTES: usize = 21;
+
     /// Sends as much as the pacer allows for ten seconds. Returns when each chunk was sent, and its size.
     fn send_all(outbox: &mut Outbox<()>, limit: u64, urgent: &[u64]) -> Vec<(Time, usize, Priority)> {
         let mut pacer = Pacer::new(Some(limit));
         let (mut now, mut sent, mut urgent) = (Time::from_millis(1_000), Vec::new(), urgent.iter().peekable());
         while now < Time::from_millis(11_000) {
             while urgent.next_if(|at| Time::from_millis(**at) <= now).is_some() {
-                outbox.push((), 21, Critical, START).unwrap();
+                outbox.push((), URGENT_BYTES, Critical, START).unwrap();
             }
             if outbox.next_priority().is_none_or(|priority| pacer.ready(priority) > now) {
                 now = now + Duration::from_millis(1);
@@ -407,9 +409,12 @@ mod tests {
             mut urgent in vec(1_000u64..9_000, 0..20),
         ) {
             let mut outbox = Outbox::new();
+            // A full outbox would refuse the urgent messages, or drop others for them.
+            let room = OUTBOX_BYTES - urgent.len() * URGENT_BYTES;
             for (bytes, class) in sizes {
-                // A full outbox does not matter here.
-                let _ = outbox.push((), bytes, Priority::ALL[class], START);
+                if outbox.bytes() + bytes <= room {
+                    outbox.push((), bytes, Priority::ALL[class], START).unwrap();
+                }
             }
             urgent.sort_unstable();
             let waits = outbox.bytes() as u64;
