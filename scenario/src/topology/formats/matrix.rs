@@ -5,7 +5,7 @@
 
 use super::Mistake;
 use super::builder::{Builder, Values};
-use super::columns::{Column, Field, has_both_ends};
+use super::columns::{Column, Field, has_both_ends, is_common_node_name};
 use super::near_matrix::{ends_with_sum, is_total};
 use super::values::{is_infinite, is_missing};
 use crate::values::parse::split_unit;
@@ -84,7 +84,17 @@ impl Matrix {
         let corner = if has_header && top.len() > count { top[0].to_owned() } else { String::new() };
         let matrix = Self { rows, indent, senders, receivers, corner, delimiter };
         let names_ends = has_both_ends(&top.iter().map(Column::of_links).collect::<Vec<_>>());
-        (has_header && indent == 1 || !names_ends && matrix.is_unambiguous()).then_some(matrix)
+        let may_name_nodes = top.iter().all(|name| Column::of_links(name).is_none() || is_common_node_name(name));
+        let is_table_of_links = names_ends && !(may_name_nodes && matrix.has_empty_diagonal() && matrix.is_symmetric());
+        (has_header && indent == 1 || !is_table_of_links && matrix.is_unambiguous()).then_some(matrix)
+    }
+
+    fn has_empty_diagonal(&self) -> bool {
+        (0..self.rows.len()).all(|node| is_no_link(self.cell(node, node)))
+    }
+
+    fn is_symmetric(&self) -> bool {
+        self.positions().all(|(from, to)| self.cell(from, to) == self.cell(to, from))
     }
 
     fn cell(&self, from: usize, to: usize) -> &str {
@@ -102,13 +112,12 @@ impl Matrix {
         let count = self.rows.len();
         let mut ends = self.rows.iter().flat_map(|row| row.cells.iter().take(2));
         let has_fractions = ends.any(|cell| number(cell).is_some_and(|number| number.fract() != 0.0));
-        let has_empty_diagonal = (0..count).all(|node| is_no_link(self.cell(node, node)));
-        let is_symmetric = self.positions().all(|(from, to)| self.cell(from, to) == self.cell(to, from));
         let is_closest_to_itself = self
             .positions()
             .all(|(from, to)| is_no_link(self.cell(from, to)) || number(self.cell(from, from)) <= number(self.cell(from, to)));
         // With two columns, `0 1` and `1 0` are the two directions of a link.
-        let has_shape = count > 2 && (has_empty_diagonal || is_symmetric && is_closest_to_itself) || count > EDGE_COLUMNS;
+        let has_shape =
+            count > 2 && (self.has_empty_diagonal() || self.is_symmetric() && is_closest_to_itself) || count > EDGE_COLUMNS;
         // A single typo is reported, instead of turning the matrix into an edge list.
         let words = self.positions().filter(|(from, to)| !is_value(self.cell(*from, *to))).count();
         (has_fractions || has_shape) && words <= 1

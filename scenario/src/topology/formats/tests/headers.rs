@@ -59,6 +59,16 @@ fn exported_links_survive_the_names_of_columns() {
 }
 
 #[test]
+fn numbered_nodes_can_label_the_columns_of_a_matrix() {
+    let rows = "0,12,80\n12,0,71\n80,71,0\n";
+    let expected = parse(&format!("a,b,c\n{rows}")).links;
+
+    for labels in ["node1,node2,node3", "node0,node1,node2", "Node A,Node B,Node C", "u,v,w"] {
+        assert_eq!(parse(&format!("{labels}\n{rows}")).links, expected, "{labels}");
+    }
+}
+
+#[test]
 fn headers_stay_headers() {
     for text in [
         "u,v\na,b\nb,c\n",
@@ -68,6 +78,8 @@ fn headers_stay_headers() {
         "u,v,0\na,b,5\nb,c,5\n",
         "source,target,0\nsource,b,5\nb,c,5\n",
         "u,v,latency\nu,b,5\nb,v,5\n",
+        // A square table, but without the symmetry of a matrix.
+        "u,v,w\n0,1,5\n1,0,5\n1,2,0\n",
         // Files that were joined.
         "u,v\na,b\nu,v\nb,c\n",
         "u,v\na,b\n\u{feff}u,v\nb,c\n",
