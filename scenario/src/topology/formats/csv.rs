@@ -63,9 +63,11 @@ impl Table {
             }
 
             let needs_number = field.and_then(Field::quantity).is_some();
+            // Anything else in place of a number, such as `#DIV/0!`, is a mistake in a link, and is reported as one.
+            let is_word = cell.starts_with(char::is_alphabetic) && !cell.contains(char::is_numeric);
             if begins_with_number(value) {
                 has_number = true;
-            } else if needs_number || field.is_none() && Column::of_links(cell).is_some() {
+            } else if (needs_number && is_word) || (field.is_none() && Column::of_links(cell).is_some()) {
                 return false;
             }
         }
@@ -145,7 +147,8 @@ pub(super) fn read(text: &str, mut builder: Builder) -> Result<Builder, Mistake>
     let Some(header) = links_header else {
         return Err(Mistake::new(start, "the file has nodes but no links: append a table with the columns source and target"));
     };
-    builder.check_header(&names(&header).collect::<Vec<_>>());
+    let names: Vec<_> = names(&header).filter(|name| !name.is_empty()).collect();
+    builder.check_header(&names);
     Ok(builder)
 }
 

@@ -108,7 +108,7 @@ pub(super) fn has_link_at(text: &str, at: usize) -> bool {
     if index > 0 {
         return true;
     }
-    let has_values = line.has_braces || line.cells[2..].iter().any(|cell| begins_with_number(cell));
+    let has_values = line.has_braces || line.cells[2..].iter().any(|cell| !cell.is_empty());
     has_values && lines(text).any(|other| other.cells != line.cells && other.shares_node_with(&line))
 }
 

@@ -1,6 +1,6 @@
 //! Nodes can have the names of columns, so a link can look like a header.
 
-use super::{Link, Network, Node, ms, parse};
+use super::{Link, Network, Node, error, ms, parse};
 
 /// Common names, both for two nodes and for the columns with the ends of links.
 const PAIRS: [(&str, &str); 5] = [("node1", "node2"), ("Node_2", "Node_1"), ("node-a", "node-b"), ("u", "v"), ("V", "u")];
@@ -27,6 +27,15 @@ fn row_with_a_number_is_a_link() {
 }
 
 #[test]
+fn bad_value_does_not_turn_a_link_into_a_header() {
+    for value in ["#DIV/0!", "about 10", "-10"] {
+        let message = error(&format!("source,target,latency\nnode1,node2,{value}\nnode2,node3,20\n"));
+
+        assert!(message.starts_with("file:2:13"), "{message}");
+    }
+}
+
+#[test]
 fn common_names_of_nodes_make_a_link() {
     for (a, b) in PAIRS {
         for text in [
@@ -35,6 +44,7 @@ fn common_names_of_nodes_make_a_link() {
             format!("x,{a}\n{a},{b}\n"),
             format!("x\t{a}\n{a}\t{b}\n"),
             format!("{a},{b},10\n{b},x,20\n"),
+            format!("{a},{b},NaN\n{b},x,20\n"),
             format!("{a} {b} 10\n{b} x 20\n"),
             format!("{a} {b} {{'latency': 10}}\n{b} x {{}}\n"),
             format!("{a} {b} {{}}\n{b} x {{}}\n"),
@@ -98,7 +108,7 @@ fn headers_stay_headers() {
 
 #[test]
 fn header_that_could_be_a_link_gets_a_warning() {
-    for text in ["node1,node2\nnode2,node3\n", "node1 node2\nnode2 node3\n"] {
+    for text in ["node1,node2\nnode2,node3\n", "node1 node2\nnode2 node3\n", "node1,node2,\nnode2,node3,5\n"] {
         assert_eq!(size(text), (2, 1), "{text}");
         assert_eq!(warnings(text), [r#""node1" and "node2" are read as a header, but could be a link"#], "{text}");
     }
