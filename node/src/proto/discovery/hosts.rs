@@ -5,6 +5,8 @@
 //! - A name is resolved again whenever its peer isn't connected, and all of its addresses are dialed.
 //! - A node at those addresses may just have taken one over, and a peer that dials in may have left them. So the lookups go on until the
 //!   same node has been connected for [`HOST_CONFIRMATION`]. That *confirms* it: it counts as the named one, wherever it connects from.
+//! - A name server may give one of several healthy nodes at a time, so a changed answer alone ends no connection. A node is dropped only
+//!   if it has taken over an address that the name has left: another node was found there first.
 //! - A failed lookup is a failure only if the name has never worked. Otherwise its peer is away.
 
 use super::Discovery;
@@ -26,9 +28,11 @@ pub(super) struct Host {
     queried: bool,
     /// Those that the name has left, while a dial or a connection may still lead to another node there.
     left: Vec<SocketAddr>,
+    /// The node that was found first, or else confirmed, at each of the current and the left addresses.
+    owners: Vec<(SocketAddr, NodeId)>,
     /// Whom the node is connected to for this name.
     contact: Option<NodeId>,
-    /// When the contact last changed.
+    /// When the contact last changed, other than by a new answer.
     since: Time,
     /// The node that lookups have last confirmed.
     confirmed: Option<NodeId>,
@@ -45,6 +49,7 @@ pub(super) fn hosts(peers: &[HostPeer], now: Time) -> Vec<Host> {
         addresses: Vec::new(),
         queried: false,
         left: Vec::new(),
+        owners: Vec::new(),
         contact: None,
         since: now,
         confirmed: None,
@@ -60,6 +65,11 @@ fn is_at(peer: &Peer, address: SocketAddr) -> bool {
     peer.address == address || peer.listens == Some(address) || peer.given == Some(address)
 }
 
+fn node_at(peers: &Peers, address: SocketAddr) -> Option<NodeId> {
+    let (_, peer) = peers.ready().find(|(_, peer)| is_at(peer, address))?;
+    Some(peer.id)
+}
+
 impl Host {
     fn leads_to(&self, peer: &Peer) -> bool {
         self.confirmed == Some(peer.id) || self.addresses.iter().any(|address| is_at(peer, *address))
@@ -68,11 +78,40 @@ impl Host {
     fn update_contact(&mut self, peers: &Peers, now: Time) {
         let named = peers.ready().filter(|(_, peer)| peer.is_permanent() && self.leads_to(peer));
         let contact = named.map(|(_, peer)| peer.id).min_by_key(|node| Some(*node) != self.confirmed);
-        if contact != self.contact {
-            self.contact = contact;
+        if contact != self.contact && !self.has_only_rotated(peers) {
             self.since = now;
             self.next = self.next.min(now + HOST_PAUSE.0);
         }
+        self.contact = contact;
+        self.note_owners(peers);
+    }
+
+    /// Whether the name has left a healthy node, and the contact isn't lost. That is no reason to hurry the lookups.
+    fn has_only_rotated(&self, peers: &Peers) -> bool {
+        let has_kept_contact = self.contact.is_none_or(|contact| peers.ready().any(|(_, peer)| peer.id == contact));
+        let mut earlier = self.owners.iter().filter(|(address, _)| !self.addresses.contains(address));
+        has_kept_contact && earlier.any(|(address, owner)| node_at(peers, *address) == Some(*owner))
+    }
+
+    fn note_owners(&mut self, peers: &Peers) {
+        self.owners.retain(|(address, _)| self.addresses.contains(address) || self.left.contains(address));
+
+        for address in &self.addresses {
+            let Some(node) = node_at(peers, *address) else { continue };
+            match self.owners.iter_mut().find(|(known, _)| known == address) {
+                None => self.owners.push((*address, node)),
+                Some((_, owner)) if self.confirmed == Some(node) => *owner = node,
+                Some(_) => {}
+            }
+        }
+    }
+
+    /// Returns those of some addresses that another node has taken over. If the name returns to one, that node becomes its owner.
+    fn remove_taken_over(&mut self, peers: &Peers, addresses: &[SocketAddr]) -> Vec<SocketAddr> {
+        let taken = self.owners.extract_if(.., |(address, owner)| {
+            addresses.contains(address) && peers.ready().any(|(_, peer)| peer.address == *address && peer.id != *owner)
+        });
+        taken.map(|(address, _)| address).collect()
     }
 
     fn has_lasting_contact(&self, now: Time) -> bool {
@@ -251,7 +290,7 @@ impl Discovery {
     }
 
     /// Stops dialing addresses that a name has left, unless another name or the user leads there. A node that dials only its given
-    /// peers also drops whoever it has found there by mistake.
+    /// peers also drops whoever has taken one over.
     fn release(&mut self, cx: &mut Context, peers: &mut Peers, left: &[SocketAddr]) {
         let is_given = |address: &SocketAddr| {
             cx.config.bootstrap.contains(address) || self.hosts.iter().any(|host| host.addresses.contains(address))
@@ -261,9 +300,13 @@ impl Discovery {
             self.book.remove_bootstrap(address);
         }
         if cx.config.dials_only_given {
+            let mut taken = Vec::new();
+            for host in &mut self.hosts {
+                taken.extend(host.remove_taken_over(peers, &released));
+            }
             peers.disconnect_all(cx, &DisconnectReason::NotNeighbor, |peer| {
                 let is_named = self.hosts.iter().any(|host| host.leads_to(peer));
-                peer.direction == Direction::Outbound && released.contains(&peer.address) && !is_named
+                peer.direction == Direction::Outbound && taken.contains(&peer.address) && !is_named
             });
         }
     }

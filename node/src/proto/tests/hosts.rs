@@ -151,6 +151,40 @@ fn node_that_takes_over_the_address_of_a_vanished_name_is_dropped() {
     assert_eq!(test.node.ready_peers(), []);
 }
 
+/// Connects to whoever is dialed, while the name gives node 1, node 2 and so on in turn. Returns the number of lookups.
+fn rotate_for_ten_minutes(test: &mut TestNode, nodes: u8) -> usize {
+    let mut turns = (1..=nodes).cycle();
+    let mut connected = Vec::new();
+    let mut lookups = 0;
+    for _ in 0..600 {
+        if !std::mem::take(&mut test.resolved).is_empty() {
+            let node = turns.next().unwrap();
+            test.resolve(&[&format!("10.0.0.{node}")]);
+            lookups += 1;
+
+            for address in test.take_dialed() {
+                assert!(!connected.contains(&node.into()), "{address} is dialed again");
+                test.answer_dial(node, &address);
+                connected.push(node.into());
+            }
+        }
+        test.wait_with_pongs(SECOND, &connected);
+    }
+    lookups
+}
+
+#[test]
+fn name_that_rotates_among_healthy_nodes_costs_no_connection() {
+    for nodes in [2, 5] {
+        let hosts = vec![HostPeer { host: NAME.to_owned(), port: 9_000, node: None }];
+        let mut test = TestNode::new(Config { hosts, discovery: Discovery::FIXED, dials_only_given: true, ..Config::default() });
+
+        let lookups = rotate_for_ten_minutes(&mut test, nodes);
+        assert_eq!(test.node.ready_peers().len(), usize::from(nodes));
+        assert!(lookups < 20, "{lookups} lookups with {nodes} nodes");
+    }
+}
+
 #[test]
 fn dead_peer_is_dialed_less_and_less_often() {
     let address = "10.0.0.1:9000".parse().unwrap();
