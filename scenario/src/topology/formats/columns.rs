@@ -146,6 +146,15 @@ impl Column {
         Self::find(name, OF_NODES, false)
     }
 
+    /// Shadow 1 has two names whose numbers are in KiB/s. In GML, they are what igraph makes of `bandwidth_up` and `bandwidth_down`.
+    pub(super) fn of_graphml_nodes(name: &str) -> Option<Self> {
+        let mut column = Self::of_nodes(name)?;
+        if matches!(name, "bandwidthup" | "bandwidthdown") {
+            column.factor = Quantity::Bandwidth.factor("KiB/s");
+        }
+        Some(column)
+    }
+
     pub(crate) fn of_links(name: &str) -> Option<Self> {
         // The Internet Topology Zoo has this exact value beside `LinkSpeed`, which is a label.
         if compact(name) == "linkspeedraw" {

@@ -169,7 +169,7 @@ impl GraphReader {
         let column = |element: &str, column: Option<Column>| {
             column.filter(|column| (of == element || of == "all") && !ends.contains(&column.field))
         };
-        let columns = [column("node", Column::of_nodes(name)), column("edge", Column::of_links(name))];
+        let columns = [column("node", Column::of_graphml_nodes(name)), column("edge", Column::of_links(name))];
         for (keys, column) in [&mut self.of_nodes, &mut self.of_links].into_iter().zip(columns) {
             keys.columns.extend(column.map(|column| (id.to_owned(), column)));
         }

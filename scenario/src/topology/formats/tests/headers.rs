@@ -113,3 +113,23 @@ fn header_that_could_be_a_link_gets_a_warning() {
         assert_eq!(warnings(text), [r#""node1" and "node2" are read as a header, but could be a link"#], "{text}");
     }
 }
+
+#[test]
+fn only_the_bandwidths_of_shadow_1_are_in_kibibytes() {
+    for (name, value, upload, download) in [
+        ("bandwidthup", "1024", Some(1 << 20), None),
+        ("bandwidthdown", "1024", None, Some(1 << 20)),
+        ("bandwidthup", "8 Mbit/s", Some(1_000_000), None),
+        ("bandwidth_up", "8", Some(1_000_000), None),
+    ] {
+        let network = parse(&format!(
+            r#"<graphml><key id="k" for="node" attr.name="{name}"/><graph edgedefault="undirected">
+            <node id="a"><data key="k">{value}</data></node><node id="b"/><edge source="a" target="b"/></graph></graphml>"#
+        ));
+        assert_eq!(network.nodes[0].upload, upload, "{name}");
+        assert_eq!(network.nodes[0].download, download, "{name}");
+    }
+
+    let from_igraph = parse("graph [ node [ id 0 bandwidthup 8 ] node [ id 1 ] edge [ source 0 target 1 ] ]");
+    assert_eq!(from_igraph.nodes[0].upload, Some(1_000_000));
+}
