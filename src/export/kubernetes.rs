@@ -76,7 +76,12 @@ pub(super) fn files(preset: &Preset, token: &str) -> Result<BTreeMap<String, Str
         ("secret.yaml", "v1", "Secret", ("stringData", json!({ TOKEN_VARIABLE: token }))),
         ("service.yaml", "v1", "Service", ("spec", service)),
         ("disruption-budget.yaml", "policy/v1", "PodDisruptionBudget", ("spec", budget)),
-        ("stateful-set.yaml", "apps/v1", "StatefulSet", ("spec", stateful_set(preset.nodes.count, name, &maps, &capacity))),
+        (
+            "stateful-set.yaml",
+            "apps/v1",
+            "StatefulSet",
+            ("spec", stateful_set(preset.nodes.count, name, &maps, &capacity, token)),
+        ),
     ];
     let file = |(file, version, kind, content): (&str, _, _, _)| {
         Ok((file.to_owned(), yaml(&object(version, kind, name, name, content))?))
@@ -104,7 +109,7 @@ fn split(files: impl Iterator<Item = (String, String)>) -> Vec<BTreeMap<String, 
 }
 
 /// `maps` are the names of the ConfigMaps with the files of the nodes.
-fn stateful_set(replicas: u32, name: &str, maps: &[String], capacity: &Capacity) -> Value {
+fn stateful_set(replicas: u32, name: &str, maps: &[String], capacity: &Capacity, token: &str) -> Value {
     let sources: Vec<_> = maps.iter().map(|name| json!({ "configMap": { "name": name } })).collect();
     let volume = match maps {
         [only] => json!({ "name": "config", "configMap": { "name": only } }),
@@ -136,6 +141,8 @@ fn stateful_set(replicas: u32, name: &str, maps: &[String], capacity: &Capacity)
         "prometheus.io/path": "/metrics",
         "prometheus.io/port": RPC_PORT.to_string(),
         "prometheus.io/scrape": "true",
+        // Pods read their token once, and are replaced only if their template changes.
+        "rumormill/token-hash": format!("sha256-{}", short_hash(token)),
     });
     let storage = format!("{}Gi", capacity.disk_gib);
     let claim = json!({ "accessModes": ["ReadWriteOnce"], "resources": { "requests": { "storage": storage } } });
@@ -297,9 +304,12 @@ pub(crate) fn job_manifests(
 fn sweep_name(preset: &Preset, content: &Value) -> String {
     let mut prefix = project_name(preset);
     prefix.truncate(MAX_SWEEP_PREFIX);
-    let hash = Sha256::digest(content.to_string());
-    let hash = u32::from_be_bytes([hash[0], hash[1], hash[2], hash[3]]);
-    format!("{}-sweep-{hash:08x}", prefix.trim_end_matches('-'))
+    format!("{}-sweep-{}", prefix.trim_end_matches('-'), short_hash(&content.to_string()))
+}
+
+fn short_hash(text: &str) -> String {
+    let hash = Sha256::digest(text);
+    format!("{:08x}", u32::from_be_bytes([hash[0], hash[1], hash[2], hash[3]]))
 }
 
 /// Gives a pod Python, the directory with the programs, and room for what they write to standard error.
@@ -331,6 +341,17 @@ mod tests {
         assert_eq!(files["stateful-set.yaml"].matches("configMap:").count(), configs.len());
         let job = |bytes: usize| sweep_job(&mesh, &"#\n".repeat(bytes / 2), Vec::new(), 1).unwrap();
         assert!(job(200_000).starts_with(SERVER_SIDE) && !job(100_000).contains("server-side"));
+    }
+
+    #[test]
+    fn new_token_replaces_the_pods() {
+        let capacity = Capacity::of(&rumormill_node::chain::ChainSpec::lab());
+        let [first, same, other] = ["first secret", "first secret", "other secret"]
+            .map(|token| stateful_set(1, "name", &["name".to_owned()], &capacity, token)["template"].to_string());
+
+        assert_eq!(first, same);
+        assert_ne!(first, other);
+        assert!(!first.contains("first secret"));
     }
 
     #[test]
@@ -383,7 +404,7 @@ mod tests {
     #[test]
     fn pod_has_an_hour_to_read_its_chain() {
         let capacity = Capacity::of(&rumormill_node::chain::ChainSpec::lab());
-        let set = stateful_set(1, "name", &["name".to_owned()], &capacity);
+        let set = stateful_set(1, "name", &["name".to_owned()], &capacity, "token");
         let container = &set["template"]["spec"]["containers"][0];
         let probe = &container["startupProbe"];
 
