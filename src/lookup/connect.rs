@@ -38,6 +38,7 @@ impl Client {
 
         let connected = match query {
             Query::Address(address) if servers.is_empty() => guess(address, token).await,
+            Query::Address(url) if url.is_url => open_url(url, servers, token).await,
             Query::Address(_) => first_to_answer(servers, token).await,
             _ => first_to_answer(vec![exactly_one(node, servers)?], token).await,
         };
@@ -100,6 +101,15 @@ pub(super) async fn first_to_answer(mut servers: Vec<AddressFile>, token: Option
         }
     }
     Err(reason)
+}
+
+/// A node that has crashed leaves its files behind, and an RPC server may have taken its port for peers since.
+async fn open_url(url: Address<'_>, servers: Vec<AddressFile>, token: Option<String>) -> Result<Client, ConnectError> {
+    let is_peer_port = !servers.iter().any(|server| url.is(&server.endpoint.address));
+    match first_to_answer(servers, token.clone()).await {
+        Err(error) if is_peer_port => guess(url, token).await.or(Err(error)),
+        connected => connected,
+    }
 }
 
 /// A connection that is being opened. Attempts run side by side, so that several servers that hang take no longer than one.

@@ -11,7 +11,7 @@ impl NodeSummary {
     /// Whether the text is its name, its id or its local port.
     fn is_called(&self, text: &str) -> bool {
         if let Query::Address(address) = Query::node(text) {
-            return self.name == text || address.is_node(&self.address);
+            return self.name == text || address.is(&self.address);
         }
         let identity = NodeIdentity { name: Some(self.name.clone()), id: self.id.clone() };
         is_called(&identity, text, local_name(&self.address))

@@ -66,6 +66,7 @@ pub(crate) struct Found(Vec<Local>);
 /// Finds the nodes and clusters that a query names. It reads files, and connects to nothing.
 pub(crate) fn find(query: &Query) -> Found {
     Found(match query {
+        Query::Address(url) if url.is_url => at_url(*url),
         Query::Any | Query::Address(_) => known(query),
         Query::Name(name) => {
             let called = known(query);
@@ -101,6 +102,19 @@ fn known(query: &Query) -> Vec<Local> {
 
     all.retain(|local| query.matches(local));
     all
+}
+
+/// The files have only one address for each node, while a URL can name this machine in other ways.
+fn at_url(url: query::Address) -> Vec<Local> {
+    let exact = known(&Query::Address(url));
+    if !exact.is_empty() {
+        return exact;
+    }
+
+    // The port comes first, because the host can take a DNS lookup.
+    let mut nodes = known(&Query::Any);
+    nodes.retain(|local| url.has_peer_port_of(local) && url.is_on_this_machine());
+    nodes
 }
 
 /// Whoever has the directory, or else still runs after it was deleted.

@@ -2,6 +2,8 @@
 
 use super::{ClusterPath, Local};
 use crate::rpc::{AddressFile, NodeIdentity, node_name};
+use std::io;
+use std::net::{SocketAddr, ToSocketAddrs, UdpSocket};
 use std::path::Path;
 
 const LOOPBACK: &str = "127.0.0.1";
@@ -32,7 +34,7 @@ pub(crate) struct Address<'a> {
     /// `None`: any address of this machine.
     host: Option<&'a str>,
     pub port: u16,
-    /// A URL means the RPC server on exactly that port, and never a node's port for peers.
+    /// A URL means the RPC server on exactly that port, unless a known node on this machine listens for peers there.
     pub is_url: bool,
 }
 
@@ -63,9 +65,9 @@ impl<'a> Query<'a> {
         match (self, &local.server, &local.entry) {
             (Self::Any, ..) => true,
             (Self::Address(address), Some(AddressFile { endpoint, .. }), _) => {
-                address.is(&endpoint.address) || endpoint.node.as_deref().is_some_and(|node| address.is_node(node))
+                address.is(&endpoint.address) || address.is_node(local)
             }
-            (Self::Address(address), None, Some(entry)) => address.is_node(&entry.address.to_string()),
+            (Self::Address(address), None, _) => address.is_node(local),
             (Self::Name(name), Some(AddressFile { endpoint, identity, .. }), _) => {
                 identity.as_ref().is_some_and(|identity| is_called(identity, name, &endpoint.name()))
             }
@@ -96,15 +98,39 @@ impl<'a> Address<'a> {
         is_same_host && written.port == self.port
     }
 
-    /// Whether it means the node that listens for peers at this address.
-    pub(super) fn is_node(&self, written: &str) -> bool {
-        !self.is_url && self.is(written)
+    /// Whether its host is an address or a name of this machine.
+    pub(super) fn is_on_this_machine(&self) -> bool {
+        let mut addresses = self.with_port(self.port).to_socket_addrs().unwrap_or_default();
+        addresses.any(|address| address.ip().is_loopback() || is_own_source(address).unwrap_or(false))
+    }
+
+    /// Whether a node listens for peers on its port, at whichever address.
+    pub(super) fn has_peer_port_of(&self, local: &Local) -> bool {
+        let any_host = Address { host: None, ..*self };
+        any_host.is_node(local)
+    }
+
+    /// Whether a node listens for peers here.
+    fn is_node(&self, local: &Local) -> bool {
+        match (&local.server, &local.entry) {
+            (Some(server), _) => server.endpoint.node.as_deref().is_some_and(|node| self.is(node)),
+            (None, Some(entry)) => self.is(&entry.address.to_string()),
+            (None, None) => false,
+        }
     }
 
     /// Another port of the same host, as HOST:PORT.
     pub(super) fn with_port(&self, port: u16) -> String {
         format!("{}:{port}", self.host.unwrap_or(LOOPBACK))
     }
+}
+
+/// Whether the system would send to an address from that same address. No packet is sent. That it can be bound isn't enough, because
+/// some machines allow that for any address.
+fn is_own_source(address: SocketAddr) -> io::Result<bool> {
+    let socket = UdpSocket::bind(if address.is_ipv4() { "0.0.0.0:0" } else { "[::]:0" })?;
+    socket.connect(address)?;
+    Ok(socket.local_addr()?.ip() == address.ip())
 }
 
 pub(super) fn is_called(node: &NodeIdentity, text: &str, port: &str) -> bool {

@@ -190,6 +190,35 @@ fn url_leads_to_exactly_its_port() {
 }
 
 #[test]
+fn url_with_the_peer_port_of_a_local_node_leads_to_that_node() {
+    let home = tempfile::tempdir().unwrap();
+    let port = free_pair();
+    let mut alice = start(home.path(), &format!("node {port} --name alice --no-mine"), "a");
+
+    // Other systems have only one loopback address by default.
+    let other_address = if cfg!(target_os = "linux") { "127.0.0.2" } else { "0.0.0.0" };
+    for host in ["127.0.0.1", "localhost", other_address] {
+        let output = output_of(home.path(), &format!("rpc node_status --node http://{host}:{port}"));
+        assert!(output.contains("alice"), "{host}: {output}");
+    }
+
+    output_of(home.path(), &format!("stop ws://127.0.0.1:{port}/"));
+    assert!(alice.0.wait().unwrap().success());
+}
+
+#[test]
+fn url_leads_to_the_server_that_has_taken_the_peer_port_of_a_crashed_node() {
+    let far = tempfile::tempdir().unwrap();
+    let home = tempfile::tempdir().unwrap();
+    let port = free_pair();
+    drop(start(home.path(), &format!("node {port} --name alice --no-mine"), "a"));
+    let _bob = start(far.path(), &format!("node 0 --name bob --no-mine --rpc-port {port}"), "b");
+
+    let (_, output, errors) = run(command(home.path(), &format!("rpc node_status --node http://127.0.0.1:{port}")));
+    assert!(output.contains("bob"), "{output}{errors}");
+}
+
+#[test]
 fn client_that_closes_its_side_gets_an_answer() {
     let home = tempfile::tempdir().unwrap();
     let _node = start(home.path(), "node 0 --no-mine", "node");
