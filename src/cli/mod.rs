@@ -195,6 +195,7 @@ pub fn main() -> ExitCode {
 ///
 /// All subcommands and options work, such as `cluster mesh-16`, except `cluster --processes`.
 pub fn main_with(protocols: ProtocolFactories) -> ExitCode {
+    crate::output::time_zone::note_start();
     if let Some(command) = invocation::detect() {
         shell::set_program(command);
     }
