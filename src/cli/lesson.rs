@@ -1,6 +1,7 @@
 //! `rumormill lesson`: plays the lessons of the documentation. Their pages are the only source of the texts and commands.
 
 use crate::error::CliError;
+use crate::output::blocking::Blocking;
 use crate::output::{wrap, write_stdout};
 use crate::own_path::own_path;
 use crate::session::display::configured_options;
@@ -141,7 +142,7 @@ fn execute(words: &[&str], directory: &Path) -> Result<(), CliError> {
     // A changed setting often misses an expectation of the preset. That's the point of a lesson, so it isn't reported as a failure.
     let has_report = words.windows(2).any(|pair| pair[0] == "--report" && directory.join(pair[1]).exists());
     if !has_report || !matches!(output.status.code(), Some(0 | 1)) {
-        let _ = io::stderr().write_all(&output.stderr);
+        let _ = Blocking(io::stderr()).write_all(&output.stderr);
         return Err(CliError::Runtime(format!("`rumormill {command}` didn't finish")));
     }
     Ok(())

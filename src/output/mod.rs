@@ -5,6 +5,7 @@
 //!
 //! Text from files, peers and servers can contain escape sequences, so both streams get it with its control characters escaped.
 
+pub(crate) mod blocking;
 pub(crate) mod file;
 pub(crate) mod guard;
 pub(crate) mod junit;
@@ -67,11 +68,21 @@ fn write_unchanged(text: &str) {
     check_stdout(to_stdout(text.as_bytes(), Backpressure::Wait));
 }
 
-/// Reports that standard output could not be written, except to a closed pipe.
+/// Reports that standard output could not be written, except to a closed pipe or window.
 pub(crate) fn check_stdout(result: io::Result<()>) {
-    if let Some(error) = result.err().filter(is_lost) {
+    if let Some(error) = result.err().filter(is_lost)
+        && !is_window_closed()
+    {
         report_lost_output(format!("cannot write to standard output: {error}"));
     }
+}
+
+/// A write fails with EIO on a broken disk too, but only a closed terminal gives that error for its modes.
+fn is_window_closed() -> bool {
+    #[cfg(unix)]
+    return matches!(rustix::termios::tcgetattr(io::stdout()), Err(rustix::io::Errno::IO));
+    #[cfg(not(unix))]
+    false
 }
 
 /// Aligns the cells of a table: to the right in the columns for which `is_right` returns true.

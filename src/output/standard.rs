@@ -1,5 +1,6 @@
 //! Standard output and standard error as [`Stream`]s.
 
+use super::blocking::Blocking;
 use super::stream::Stream;
 use rumormill_scenario::values::format::plural;
 use std::io::{self, IsTerminal, Write};
@@ -60,7 +61,7 @@ impl Drop for Printer {
 }
 
 pub(super) fn to_stdout(bytes: &[u8], backpressure: Backpressure) -> io::Result<()> {
-    let Some(stream) = &*STDOUT else { return io::stdout().write_all(bytes) };
+    let Some(stream) = &*STDOUT else { return Blocking(io::stdout()).write_all(bytes) };
     stream.push(bytes);
     if backpressure == Backpressure::Wait {
         stream.wait();
@@ -70,7 +71,7 @@ pub(super) fn to_stdout(bytes: &[u8], backpressure: Backpressure) -> io::Result<
 
 /// Ignores errors, since there is no place left to report them.
 pub(super) fn to_stderr(text: &str) {
-    let Some(stream) = &*STDERR else { return drop(io::stderr().write_all(text.as_bytes())) };
+    let Some(stream) = &*STDERR else { return drop(Blocking(io::stderr()).write_all(text.as_bytes())) };
     stream.push(text.as_bytes());
     stream.wait();
 }

@@ -3,6 +3,7 @@
 //! A blocked write can't be canceled, so a thread does the writing, and the others only wait for that thread. They wait for as long
 //! as the reader takes, until the user asks the program to end. The reader then gets a grace period, and is abandoned after it.
 
+use super::blocking::Blocking;
 use rumormill_node::util::lock;
 use rumormill_scenario::recording::destination;
 use std::collections::VecDeque;
@@ -63,7 +64,7 @@ impl Stream {
     pub(super) fn start(open: Opener) -> io::Result<Self> {
         let shared = Arc::new(Shared::default());
         let writer = Arc::clone(&shared);
-        thread::Builder::new().name("output".into()).spawn(move || writer.write_backlog(open()))?;
+        thread::Builder::new().name("output".into()).spawn(move || writer.write_backlog(open().map(Blocking)))?;
         Ok(Self(shared))
     }
 
@@ -146,7 +147,7 @@ impl Drop for Stream {
 
 impl Shared {
     /// Goes on after an error, because somebody may free space on a full disk.
-    fn write_backlog(&self, mut out: io::Result<Box<dyn Write>>) {
+    fn write_backlog(&self, mut out: io::Result<impl Write>) {
         while let Some(chunk) = self.next_chunk() {
             let written = match &mut out {
                 Ok(out) => out.write_all(&chunk).and_then(|()| out.flush()),

@@ -204,6 +204,8 @@ pub(crate) fn start_dashboard(
                 shutdown.trigger(Reason::Switch(choice));
                 let _ = guard.send(HandOver);
             }
+            // The window was closed, and its SIGHUP hasn't arrived yet.
+            Err(error) if error.kind() == io::ErrorKind::BrokenPipe => shutdown.trigger(Reason::Signal),
             Err(error) => {
                 write_stderr(format_args!("error: the dashboard failed: {error}. Use --headless to run without it"));
                 shutdown.fail(Reason::DashboardFailed, format!("dashboard: {error}"))

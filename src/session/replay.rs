@@ -4,6 +4,7 @@ use super::SNAPSHOT_INTERVAL;
 use super::display::{DisplayArguments, start_dashboard, wait_for_dashboard};
 use crate::error::CliError;
 use crate::live_run::RunSlot;
+use crate::output::blocking::Blocking;
 use crate::output::mixup::{self, Wanted};
 use crate::output::report::{self, write_error};
 use crate::output::standard::Backpressure;
@@ -69,7 +70,7 @@ impl<'a> Replay<'a> {
                 destination::open(path).map_err(|error| CliError::Usage(format!("--shiviz {}: {error}", path.display())))?,
             ),
         };
-        let mut out = BufWriter::new(file);
+        let mut out = BufWriter::new(Blocking(file));
         let exported = shiviz::export(&mut reader, &mut out);
         let exported = exported.and_then(|count| out.flush().map(|()| count).map_err(RecordingError::Write));
         if exported.is_err() && !is_printed && !destination::is_stream(path) {

@@ -80,6 +80,22 @@ fn slow_reader_gets_everything() {
 }
 
 #[test]
+fn nonblocking_pipe_gets_everything() {
+    let home = tempfile::tempdir().unwrap();
+    let home = home.path();
+    let whole = output_of(home, &format!("{SIMULATION} --record whole.jsonl"));
+
+    let (reader, writer) = full_pipe();
+    rustix::io::ioctl_fionbio(&writer, true).unwrap();
+    let mut run = spawn(home, &format!("{SIMULATION} --record run.jsonl"), writer, Stdio::piped());
+    wait_for_end_of(&home.join("run.jsonl"));
+
+    let output = io::read_to_string(reader).unwrap();
+    assert_eq!(output.lines().count(), whole.lines().count());
+    assert_eq!(end(&mut run, SIMULATION), (Some(0), String::new()));
+}
+
+#[test]
 fn warning_counts_the_lines_that_a_signal_cuts_off() {
     let home = tempfile::tempdir().unwrap();
     let home = home.path();
