@@ -6,6 +6,7 @@ use super::StartError;
 use super::limits::QUIC_PORT_TRIES;
 use super::listener::{self, Source};
 use super::secure::{Credentials, Refusal, SecureError, Secured, Transport, secure_until};
+use super::source::{own_source, system_source};
 use super::stream::Stream;
 use super::{shared_port, sockets};
 use crate::chain::KeyPair;
@@ -111,7 +112,7 @@ impl Carrier {
         let stream = match shared {
             Some(result) => result?,
             None if from_port == Some(Direction::Inbound) => return Err(io::ErrorKind::AddrInUse.into()),
-            None => match shared_port::own_source(self.listening, address) {
+            None => match own_source(self.listening, address) {
                 Some(source) => shared_port::connect_from(source, address).await?,
                 None => TcpStream::connect(address).await?,
             },
@@ -124,7 +125,7 @@ impl Carrier {
 
     /// The IP address from which the node dials `address`.
     pub(super) fn source_for(&self, address: SocketAddr) -> io::Result<IpAddr> {
-        shared_port::own_source(self.listening, address).map_or_else(|| super::sockets::source_for(address), Ok)
+        own_source(self.listening, address).map_or_else(|| system_source(address), Ok)
     }
 
     /// Performs the handshake of an inbound connection. It has no timeout.

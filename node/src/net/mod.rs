@@ -48,6 +48,7 @@ mod rejection;
 pub mod secure;
 mod shared_port;
 mod sockets;
+mod source;
 mod store_thread;
 pub(crate) mod stream;
 mod tap;

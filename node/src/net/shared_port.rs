@@ -1,7 +1,8 @@
 //! Dials from the address and the port on which the node listens.
 
+use super::source::{any_source, own_source};
 use std::io;
-use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
+use std::net::{IpAddr, SocketAddr};
 use tokio::net::{TcpListener, TcpSocket, TcpStream};
 
 /// Lets dials use the port of a listener.
@@ -43,47 +44,11 @@ fn socket_for(address: SocketAddr) -> io::Result<TcpSocket> {
     if address.is_ipv4() { TcpSocket::new_v4() } else { TcpSocket::new_v6() }
 }
 
-/// The only IP address on which the node listens, if a dial of `address` can come from it and might not otherwise. Peers take the
-/// source of a connection for the address at which they can dial the node.
-pub(super) fn own_source(listening: Option<SocketAddr>, address: SocketAddr) -> Option<IpAddr> {
-    let own = listening?.ip();
-    let is_link_local = matches!(own, IpAddr::V6(own) if own.is_unicast_link_local());
-    let has_route = own.is_ipv4() == address.is_ipv4() && own.is_loopback() == address.ip().is_loopback() && !is_link_local;
-    (has_route && own != any_source(address)).then_some(own)
-}
-
-/// The local IP address that lets the system choose the route to an address.
-pub(super) fn any_source(address: SocketAddr) -> IpAddr {
-    match (address.is_ipv4(), address.ip().is_loopback()) {
-        (true, true) => Ipv4Addr::LOCALHOST.into(),
-        (true, false) => Ipv4Addr::UNSPECIFIED.into(),
-        (false, true) => Ipv6Addr::LOCALHOST.into(),
-        (false, false) => Ipv6Addr::UNSPECIFIED.into(),
-    }
-}
-
 #[cfg(all(test, target_os = "linux"))]
 mod tests {
     use super::*;
     use crate::net::{StartError, listener};
-
-    #[test]
-    fn dial_comes_from_the_listening_address_where_that_has_a_route() {
-        for (listening, dialed, is_source) in [
-            ("192.0.2.1:80", "198.51.100.1:80", true),
-            ("127.0.0.2:80", "127.0.0.3:80", true),
-            ("0.0.0.0:80", "198.51.100.1:80", false),
-            ("[::]:80", "127.0.0.1:80", false),
-            ("127.0.0.1:80", "198.51.100.1:80", false),
-            ("192.0.2.1:80", "127.0.0.1:80", false),
-            ("192.0.2.1:80", "[2001:db8::1]:80", false),
-            ("[fe80::1]:80", "[2001:db8::1]:80", false),
-        ] {
-            let listening: SocketAddr = listening.parse().unwrap();
-            let expected = is_source.then(|| listening.ip());
-            assert_eq!(own_source(Some(listening), dialed.parse().unwrap()), expected, "{listening} to {dialed}");
-        }
-    }
+    use std::net::Ipv4Addr;
 
     #[tokio::test]
     async fn dials_share_the_port_and_a_second_listener_does_not() {

@@ -55,13 +55,6 @@ pub(super) fn bind_udp(address: SocketAddr) -> io::Result<UdpSocket> {
     bind(address, Type::DGRAM).map(UdpSocket::from)
 }
 
-/// The IP address from which the system sends to `address`. It is the same for all transports, and no packet is sent to find it.
-pub(super) fn source_for(address: SocketAddr) -> io::Result<IpAddr> {
-    let socket = UdpSocket::bind((super::shared_port::any_source(address), 0))?;
-    socket.connect(address)?;
-    Ok(socket.local_addr()?.ip())
-}
-
 fn bind(address: SocketAddr, kind: Type) -> io::Result<Socket> {
     let socket = Socket::new(Domain::for_address(address), kind, None)?;
     if address.ip() == Ipv6Addr::UNSPECIFIED {

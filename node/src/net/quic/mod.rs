@@ -9,7 +9,7 @@ pub(crate) use stream::QuicStream;
 
 use super::limits::{QUIC_ADDRESS_PROOF, QUIC_CLOSE, QUIC_CONNECTION_ID, QUIC_KEEP_ALIVE, QUIC_WINDOW};
 use super::secure::{Channel, SecureError, Secured, TlsIdentity};
-use super::shared_port::{any_source, own_source};
+use super::source::{any_source, own_source};
 use super::stream::Stream;
 use crate::chain::KeyPair;
 use crate::proto::Timing;
