@@ -30,7 +30,7 @@ const OTHER_COLUMNS: usize = 60;
 #[derive(Clone, Default)]
 pub(crate) struct Payments {
     pub filter: String,
-    cursor: Cursor<TxId>,
+    pub cursor: Cursor<TxId>,
 }
 
 impl Payments {

@@ -89,6 +89,15 @@ impl View for Chain {
         }
     }
 
+    fn unfocused(&mut self, ui: &UiState, panel: Panel) {
+        match panel {
+            _ if ui.screen().is_detail() => {}
+            BLOCKS => self.blocks.select_id(None),
+            REORGS => self.reorgs = Reorgs::default(),
+            _ => {}
+        }
+    }
+
     fn resumed(&mut self, ui: &UiState) {
         if let Screen::Block(id) = ui.screen() {
             self.blocks.select_id(Some(id.clone()));

@@ -210,6 +210,16 @@ impl View for Cluster {
         self.relays.cursor.selected = None;
     }
 
+    fn unfocused(&mut self, ui: &UiState, panel: Panel) {
+        match panel {
+            EVENTS => self.events = Events::default(),
+            RELAYS if is_of_protocol(ui) => self.diagram.follow(),
+            RELAYS => self.relays.cursor.selected = None,
+            CHAIN => self.reports = Reports::default(),
+            _ => {}
+        }
+    }
+
     /// Selects a visible node, so that keys apply to it.
     fn focused(&mut self, ui: &mut UiState) {
         if ui.focus() == NODES {

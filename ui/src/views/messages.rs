@@ -53,6 +53,12 @@ impl View for Messages {
         }
     }
 
+    fn unfocused(&mut self, ui: &UiState, panel: Panel) {
+        if panel == LIST && traced(ui).is_none() {
+            self.relays.cursor.selected = None;
+        }
+    }
+
     fn has_panel(&self, _ui: &UiState, panel: Panel) -> bool {
         panel != CONTEXT
     }

@@ -41,6 +41,8 @@ pub(crate) trait View: CopyView {
     fn show_failure(&mut self, _ui: &mut UiState) {}
     /// Called after the focus moved to another panel, or a filter was accepted.
     fn focused(&mut self, _ui: &mut UiState) {}
+    /// Called before a panel without the focus is drawn. Its list follows new rows again, unless the user is reading about its selection.
+    fn unfocused(&mut self, _ui: &UiState, _panel: Panel) {}
     /// Whether a panel has anything to show in this run. The others get neither room nor the focus.
     fn has_panel(&self, _ui: &UiState, _panel: Panel) -> bool {
         true
@@ -105,6 +107,9 @@ pub(crate) trait View: CopyView {
         for (panel, area) in areas.into_iter().filter(|(_, area)| !area.is_empty()) {
             ctx.hit(area, Hit::Panel(panel));
             ctx.active = panel == focus;
+            if !ctx.active {
+                self.unfocused(ctx.ui, panel);
+            }
             ctx.last_frame = DrawnFrame::default();
             self.draw_panel(ctx, area, panel);
         }

@@ -70,6 +70,14 @@ impl View for NodePage {
         self.relays.cursor.selected = None;
     }
 
+    fn unfocused(&mut self, _ui: &UiState, panel: Panel) {
+        match panel {
+            EVENTS => self.events = Events::default(),
+            RELAYS => self.relays.cursor.selected = None,
+            _ => {}
+        }
+    }
+
     fn step(&mut self, ui: &mut UiState, by: isize) {
         match ui.focus() {
             RELAYS => self.relays.step(by, ui),

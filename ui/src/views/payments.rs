@@ -31,6 +31,12 @@ impl View for PaymentsPage {
         self.payments.filter = earlier.payments.filter;
     }
 
+    fn unfocused(&mut self, ui: &UiState, panel: Panel) {
+        if panel == PAYMENTS && ui.focus() != LIFE {
+            self.payments.cursor.selected = None;
+        }
+    }
+
     fn step(&mut self, ui: &mut UiState, by: isize) {
         if ui.focus() == BALANCES { Balances::step(ui, by) } else { self.payments.step(ui, by) }
     }

@@ -160,6 +160,11 @@ impl Diagram {
         }
     }
 
+    /// Selects the newest row from now on.
+    pub(crate) const fn follow(&mut self) {
+        self.selected = None;
+    }
+
     /// Selects the row at a position of the sequence.
     pub(crate) fn select(&mut self, position: usize, sequence: Option<&Sequence>) {
         self.selected = sequence.and_then(|sequence| sequence.rows.get(position)).map(|row| key(row));
