@@ -213,11 +213,23 @@ fn closed_window_stops_a_node_after_storing_everything() {
     terminal.wait(TIMEOUT, "a block", shows_a_block);
     terminal.close_window();
     let status = terminal.end();
-    // 1 if the dashboard failed before SIGHUP arrived.
-    assert!(matches!(status.exit_code(), 0 | 1) && status.signal().is_none(), "{status:?}");
+    assert!(status.success(), "{status:?}");
     let mut nodes_under_test = TestNodes::new();
     nodes_under_test.start(&["0", "--data-dir", directory, "--no-mine"]);
     assert!(nodes_under_test.known[0].started_at >= 1);
+}
+
+#[test]
+fn terminal_without_a_size_counts_as_80_by_24() {
+    let mut shell = CommandBuilder::new("sh");
+    shell.args(["-c", "stty rows 0 cols 0; exec \"$0\" cluster --engine simulation --readonly", PROGRAM]);
+    shell.env("XDG_CONFIG_HOME", "/nonexistent");
+    let mut terminal = Terminal::start(shell);
+    terminal.expect("", "? help");
+
+    let screen = terminal.screen.screen().contents();
+    assert_eq!(screen.lines().count(), 24, "{screen}");
+    assert_eq!(screen.lines().map(|line| line.chars().count()).max(), Some(80), "{screen}");
 }
 
 #[test]
@@ -380,7 +392,7 @@ fn missed_expectation_is_not_shown_as_healthy() {
         screen.contains("▲ 1 expectation missed") && screen.contains("--keep leaves the nodes")
     });
     terminal.expect("E", "missed: the height");
-    terminal.press("q");
+    terminal.press("qq");
     assert_eq!(terminal.end().exit_code(), 1);
 }
 

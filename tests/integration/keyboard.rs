@@ -60,19 +60,33 @@ fn dashboard_keeps_drawing_after_random_escape_sequences() {
 #[test]
 fn keys_that_tmux_and_screen_send_together_with_esc_all_arrive() {
     let mut terminal = cluster();
-    terminal.expect(":x\x1b8", "[8 Logs]");
+    terminal.expect("E\x1b8", "[8 Logs]");
 
     terminal.expect("1\r?", "Esc closes");
     terminal.expect("\x1b\x1b", "[1 Cluster]");
 
     for esc_and_down in ["\x1b[1;3B", "\x1b\x1b[B"] {
-        terminal.expect(&format!("g:x{esc_and_down}\r"), "Peers of n1");
+        terminal.expect(&format!("g?{esc_and_down}\r"), "Peers of n1");
         terminal.expect("\x1b", "[1 Cluster]");
     }
 
     terminal.expect("\r", "[2 Node]");
     terminal.expect("\x1b[", "[1 Cluster]");
     terminal.expect("8", "[8 Logs]");
+}
+
+#[test]
+fn alt_keys_edit_a_command() {
+    let mut terminal = cluster();
+    terminal.expect(":kill\x1b\x7fn3\x1bq\x1b\x1b[Drestart ", ":restart n3");
+}
+
+#[test]
+fn two_ctrl_cs_quit_during_an_unfinished_paste() {
+    let mut terminal = cluster();
+    terminal.expect(":kill\x1b[200~ n", ":kill");
+    terminal.press("\x03\x03");
+    terminal.assert_ends_with_terminal_restored();
 }
 
 #[test]

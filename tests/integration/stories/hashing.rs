@@ -26,7 +26,7 @@ fn lesson_starts_with_the_hash_of_what_is_typed() {
     presenter.press(KeyCode::Backspace);
     let screen = presenter.screen(PROJECTOR);
     assert!(screen.lines().any(|line| line.trim() == HASH_OF_ABC), "{screen}");
-    assert!(["type here", "next", "stop typing", "quit"].iter().all(|words| screen.contains(words)), "{screen}");
+    assert!(["type here", "next", "stop typing"].iter().all(|words| screen.contains(words)), "{screen}");
 }
 
 #[test]
@@ -42,6 +42,7 @@ fn typing_triggers_no_other_key() {
     presenter.app.respond(&Input::Paste("!\n".to_owned()).into());
     assert_eq!(presenter.app.hashed_text(), Some(format!("{typed}!").as_str()));
     assert!(presenter.note() == note && !presenter.app.is_autoplaying());
+    assert_eq!(presenter.app.respond(&control('c').into()), None);
     assert_eq!(presenter.app.respond(&control('c').into()), Some(UserCommand::Quit.into()));
 }
 

@@ -29,6 +29,7 @@ impl App {
 
         let is_tiny = Size::of(area) == Size::Tiny;
         self.stage.set_room(!is_tiny);
+        let is_covered = self.is_covered();
         let pacing = self.playback.pacing(&self.ui.snapshot);
         let stage = self.stage.shown(&self.ui, pacing);
         let mut frame = Frame {
@@ -53,6 +54,7 @@ impl App {
             hits: &mut self.hits,
             transcript: &mut self.announced.transcript,
             active: true,
+            is_covered,
             page_rows: frame.pages.rows,
             selection: None,
             last_frame: DrawnFrame::default(),

@@ -4,7 +4,7 @@
 //!
 //! | What arrives | Where it goes |
 //! |---|---|
-//! | A key | `route` looks up its action, and passes that to one of the `handlers` |
+//! | A key | `keyboard` looks up its action, and `route` passes that to one of the `handlers` |
 //! | A click, or a button of a page | `mouse` and `controls` turn it into an action or a selection |
 //! | A snapshot | This file passes it to the playback, which decides what is shown, and that to the `notices`, the `story` and `failures` |
 //! | A request for a frame | `draw`, and `announcement` for screen readers |
@@ -15,6 +15,7 @@ mod controls;
 mod draw;
 mod failures;
 mod handlers;
+mod keyboard;
 mod mouse;
 mod notices;
 pub(crate) mod options;
@@ -141,8 +142,12 @@ impl App {
         self.follow_failures();
     }
 
-    /// Does what the new scenes of the story ask for.
+    /// Does what the new scenes of the story ask for. They wait for somebody who types, because another view would close the text.
     fn follow_story(&mut self) {
+        if self.typing.is_active() {
+            return;
+        }
+
         let snapshot = Arc::clone(&self.ui.snapshot);
         for moment in self.story.scenes_to_play(&snapshot) {
             let outcome = self.story.play(&moment.scene, &mut self.ui);

@@ -9,7 +9,7 @@ use rumormill_scenario::state::model::{RunCommand, Snapshot, UserCommand};
 const NOTICE_SNAPSHOTS: u8 = 24;
 /// For the description of the run, or until a key is pressed: 12 seconds, enough to read three lines.
 const INTRODUCTION_SNAPSHOTS: u8 = 48;
-/// For a description that the user has asked for. It ends like an introduction.
+/// For a description that the user has asked for.
 const REQUESTED_SNAPSHOTS: u8 = u8::MAX;
 
 /// Why the description of the run is shown.
@@ -43,7 +43,9 @@ impl Notices {
         }
 
         if next.about == ui.snapshot.about {
-            self.description_left = self.description_left.saturating_sub(1);
+            // A requested description must not turn into an introduction, over which `q` quits.
+            let is_last_requested = self.description_left == INTRODUCTION_SNAPSHOTS + 1;
+            self.description_left = if is_last_requested { 0 } else { self.description_left.saturating_sub(1) };
         } else {
             self.description_left = INTRODUCTION_SNAPSHOTS;
         }

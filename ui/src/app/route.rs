@@ -1,6 +1,6 @@
 //! The way of a key to its effect:
 //!
-//! 1. `handle_key` looks up its [`Action`] among the bindings of the current [`InputMode`].
+//! 1. `keyboard` looks up its [`Action`] among the bindings of the current [`InputMode`].
 //! 2. `route` passes that to the [`Handler`] for what it acts on, together with the state that this handler needs. A stage
 //!    takes its own keys first.
 //! 3. `apply` carries out the handler's [`Outcome`], which may be a command for the run.
@@ -12,7 +12,7 @@ use super::handlers::pages::Pages;
 use super::handlers::problems::{self, Purpose};
 use super::handlers::{Handler, contents, help, popup, run, table};
 use crate::input::outcome::Outcome;
-use crate::keys::{Action, Gesture, Input, InputMode, Key, KeyCode};
+use crate::keys::{Action, Gesture, Input, InputMode};
 use crate::panels::menu::{Menu, entries};
 use crate::panels::problems::Problems;
 use crate::picker::Picker;
@@ -33,6 +33,7 @@ impl App {
     pub(super) fn dispatch(&mut self, gesture: &Gesture) -> Option<RunCommand> {
         match gesture {
             Gesture::Input(input) => self.handle_input(input),
+            Gesture::Alt(key) => self.handle_alt(*key),
             Gesture::RightClick { column, row } => self.right_click((*column, *row)),
             Gesture::Action(name) => self.press_control(name),
             Gesture::Command(text) => self.enter_command(text),
@@ -49,17 +50,6 @@ impl App {
             }
             Input::Paste(ref text) => self.paste(text),
         }
-    }
-
-    /// Whether a key requests to suspend the process (Ctrl-Z).
-    pub fn is_suspend(&self, input: &Input) -> bool {
-        self.is_for_terminal(input, Action::Suspend)
-    }
-
-    /// Whether a key has an action that the terminal carries out, whatever the user is typing.
-    pub(crate) fn is_for_terminal(&self, input: &Input, action: Action) -> bool {
-        let Input::Key(key) = input else { return false };
-        self.keys.lookup(*key, InputMode::Help, &self.ui.snapshot) == Some(action)
     }
 
     /// The topmost thing on the screen decides which keys work.
@@ -80,69 +70,6 @@ impl App {
     /// Which keys work while nothing floats above the page.
     pub(super) fn page_mode(&self) -> InputMode {
         if self.ui.location.shows(Overlay::Help) { InputMode::Help } else { self.ui.screen_mode() }
-    }
-
-    fn handle_key(&mut self, key: Key) -> Option<RunCommand> {
-        let mode = self.input_mode();
-        let character = match key.code {
-            KeyCode::Char(character) if !key.control => Some(character),
-            _ => None,
-        };
-
-        let is_text = character.is_some() && mode.takes_text();
-        if !is_text && let Some(action) = self.keys.lookup(key, mode, &self.ui.snapshot) {
-            return if self.is_meant_for_previous_slide(action) { None } else { self.act(action) };
-        }
-
-        self.notices.dismiss();
-        if !mode.takes_text() {
-            self.notices.message = self.keys.unavailable(key, mode, &self.ui.snapshot);
-        }
-        self.type_char(character?)
-    }
-
-    /// Programs with the methods of earlier releases may never let time pass, so all their keys count.
-    fn is_meant_for_previous_slide(&self, action: Action) -> bool {
-        action == Action::NextStep && self.playback.has_unread_slide() && !self.ui.play.is_limited
-    }
-
-    fn type_char(&mut self, character: char) -> Option<RunCommand> {
-        if let Some(popup) = &mut self.popup {
-            popup.type_char(character);
-            return None;
-        }
-
-        self.insert(character.encode_utf8(&mut [0; 4]))
-    }
-
-    fn insert(&mut self, text: &str) -> Option<RunCommand> {
-        if let Some(picker) = &mut self.picker {
-            picker.insert(text);
-            return None;
-        }
-
-        let outcome = match self.stage.insert(text, self.input_mode()) {
-            Some(outcome) => {
-                self.playback.stop_autoplay();
-                outcome
-            }
-            None => self.typing.insert(text, &mut self.pages, &self.ui),
-        };
-        self.apply(outcome)
-    }
-
-    fn paste(&mut self, text: &str) -> Option<RunCommand> {
-        let text = text.trim_end_matches(['\r', '\n']);
-        self.notices.message = None;
-        if let Some(popup) = &mut self.popup {
-            popup.paste(text);
-            return None;
-        }
-
-        if !self.input_mode().takes_text() {
-            return self.apply(Outcome::rejected("nothing was pasted: first open the command line, a filter or a form"));
-        }
-        self.insert(text)
     }
 
     /// Performs the action that the user has chosen, in place of the last message and the description.

@@ -277,12 +277,20 @@ fn find_block<'a>(text: &str, ui: &'a UiState) -> Option<&'a ChainBlock> {
     by_height.or_else(|| blocks().find(|block| starts_id(text, &block.id)))
 }
 
+/// Drops the colon with which the manual writes a command. That of a node's name, such as `:8081`, stays.
+pub(crate) fn without_prompt(text: &str) -> &str {
+    match text.trim_start().strip_prefix(':') {
+        Some(command) if command.starts_with(char::is_alphabetic) => command,
+        _ => text,
+    }
+}
+
 /// Carries out what was typed.
 ///
 /// # Errors
 /// A message for the user.
 pub(crate) fn run(text: &str, ui: &mut UiState) -> Result<Outcome, String> {
-    let mut words = text.split_whitespace();
+    let mut words = without_prompt(text).split_whitespace();
     let Some(first) = words.next() else { return Ok(Outcome::Nothing) };
     let words: Vec<&str> = words.collect();
     if let Some(command) = COMMANDS.iter().find(|command| command.name == first) {

@@ -325,6 +325,10 @@ impl PopUp {
         self.fields.get(self.selected).is_some_and(Field::is_text)
     }
 
+    pub(crate) fn takes_number(&self) -> bool {
+        self.fields.get(self.selected).is_some_and(|field| !matches!(field.unit, Unit::Text | Unit::Column))
+    }
+
     pub(crate) fn type_char(&mut self, character: char) {
         if let Some(field) = self.fields.get_mut(self.selected) {
             field.type_char(character);

@@ -14,7 +14,11 @@ const fn ch(character: char) -> Key {
 }
 
 const fn ctrl(character: char) -> Key {
-    Key { code: KeyCode::Char(character), control: true }
+    with_ctrl(KeyCode::Char(character))
+}
+
+const fn with_ctrl(code: KeyCode) -> Key {
+    Key { code, control: true }
 }
 
 const fn key(code: KeyCode) -> Key {
@@ -496,20 +500,26 @@ static TABLE: &[KeyBinding] = &[
         .scope(Scope::CommandLine)
         .help("Completes it with the previous candidate"),
     hint(Action::Accept, "accept", &[key(KeyCode::Enter)]).scope(Scope::Input).help("Keeps the filter, or runs the command"),
-    hint(Action::CancelInput, "cancel", &[key(KeyCode::Esc)]).scope(Scope::Input).help("Clears the text and leaves the input"),
+    hint(Action::CancelInput, "cancel", &[key(KeyCode::Esc)])
+        .scope(Scope::Input)
+        .help("Clears the text and leaves the input. So does Ctrl-C"),
     hint(Action::PreviousCommand, "history", &[key(KeyCode::Up)]).scope(Scope::CommandLine).help("Recalls the previous command"),
     hint(Action::NextCommand, "history", &[key(KeyCode::Down)])
         .scope(Scope::CommandLine)
         .help("Recalls the next command, and after the last one what you had typed"),
     text(Action::CursorLeft, "cursor", &[key(KeyCode::Left)]).help("Moves the cursor to the left"),
     text(Action::CursorRight, "cursor", &[key(KeyCode::Right)]).help("Moves the cursor to the right"),
+    text(Action::WordLeft, "word", &[with_ctrl(KeyCode::Left)]).help("Moves the cursor back a word. So does Alt-B"),
+    text(Action::WordRight, "word", &[with_ctrl(KeyCode::Right)]).help("Moves the cursor forward a word. So does Alt-F"),
     text(Action::CursorToStart, "start", &[key(KeyCode::Home), ctrl('a')]).help("Moves the cursor to the start"),
     text(Action::CursorToEnd, "end", &[key(KeyCode::End), ctrl('e')]).help("Moves the cursor to the end"),
     text(Action::DeleteInputCharacter, "erase", BACKSPACE).help("Deletes the character before the cursor"),
     text(Action::DeleteNextCharacter, "erase", &[key(KeyCode::Delete)]).help("Deletes the character at the cursor"),
-    text(Action::DeleteWord, "erase word", &[ctrl('w')]).help("Deletes the word before the cursor"),
+    text(Action::DeleteWord, "erase word", &[ctrl('w'), with_ctrl(KeyCode::Backspace)])
+        .help("Deletes the word before the cursor. So does Alt-Backspace"),
+    text(Action::DeleteNextWord, "erase word", &[with_ctrl(KeyCode::Delete)])
+        .help("Deletes the word after the cursor. So does Alt-D"),
     text(Action::EmptyInput, "empty", &[ctrl('u')]).help("Deletes all characters before the cursor"),
-    bind(Action::Quit, "quit", &[ctrl('c')]).scope(Scope::Input).help("Ends the run"),
     hint(Action::PreviousField, "field", &[key(KeyCode::Up), key(KeyCode::BackTab)])
         .scope(PopUp)
         .help("Goes to the previous field"),
@@ -524,6 +534,6 @@ static TABLE: &[KeyBinding] = &[
     hint(Action::Confirm, "apply", &[key(KeyCode::Enter)])
         .scope(PopUp)
         .help("Goes to the next empty field, or applies the pop-up"),
-    hint(Action::Cancel, "cancel", &[key(KeyCode::Esc)]).scope(PopUp).help("Closes the pop-up without a change"),
-    bind(Action::Quit, "quit", &[ctrl('c')]).scope(PopUp).help("Ends the run"),
+    hint(Action::Cancel, "cancel", &[key(KeyCode::Esc), ch('q')]).scope(PopUp).help("Closes the pop-up without a change"),
+    bind(Action::Quit, "quit", &[ctrl('c')]).scope(Number).help("Ends the run"),
 ];

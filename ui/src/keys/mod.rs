@@ -2,6 +2,7 @@
 //! change the keys.
 
 mod bindings;
+mod input;
 mod markdown;
 pub(crate) mod menu;
 mod summaries;
@@ -10,11 +11,11 @@ use crate::style::glyphs::GlyphSet;
 use crate::view_id::ViewId;
 use bindings::KEY_BINDINGS;
 pub(crate) use bindings::main_actions;
+pub use input::{Gesture, Input, Key, KeyCode};
 pub use markdown::key_table_markdown;
 use menu::MenuEntry;
 use rumormill_scenario::state::model::{Abilities, Recording, RunKind, Snapshot};
 use std::collections::BTreeSet;
-use std::str::FromStr;
 
 /// What a key does.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, strum::IntoStaticStr)]
@@ -125,11 +126,14 @@ pub(crate) enum Action {
     CancelInput,
     CursorLeft,
     CursorRight,
+    WordLeft,
+    WordRight,
     CursorToStart,
     CursorToEnd,
     DeleteInputCharacter,
     DeleteNextCharacter,
     DeleteWord,
+    DeleteNextWord,
     EmptyInput,
     Complete,
     PreviousCandidate,
@@ -172,11 +176,6 @@ impl Action {
         use Action::*;
         let moves = matches!(self, Up | Down | PageUp | PageDown | HalfPageUp | HalfPageDown | First | Last | Home | End);
         moves || matches!(self, Enter | Back | Filter | Presets | Quit)
-    }
-
-    /// These are enough for a text whose cursor stays at its end.
-    pub(crate) const fn erases_backward(self) -> bool {
-        matches!(self, Self::DeleteInputCharacter | Self::DeleteWord | Self::EmptyInput)
     }
 }
 
@@ -350,7 +349,7 @@ impl KeyBinding {
             | (Scope::Number, InputMode::PopUp) => true,
             (Scope::Stage, InputMode::HashedText) => matches!(self.action, Action::PreviousStep | Action::NextStep),
             (Scope::Input, InputMode::HashedText) => self.action != Action::Accept,
-            (Scope::Text, InputMode::HashedText) => self.action.erases_backward(),
+            (Scope::Text, InputMode::HashedText) => !matches!(self.action, Action::CursorLeft | Action::CursorRight),
             (Scope::Everywhere | Scope::Views(_), InputMode::Picker) => self.action.works_in_picker(),
             (Scope::Views(views), InputMode::View(view)) => views.contains(&view),
             (Scope::Views(views), InputMode::Stage) => views.contains(&ViewId::Cluster),
@@ -363,9 +362,9 @@ impl KeyBinding {
         self.scope == Scope::Stage && other.scope != Scope::Stage && !other.is_custom
     }
 
-    /// The key that the footer shows, for a binding that has any.
-    pub(crate) fn main_key(&self, mode: InputMode) -> Key {
-        if self.action == Action::Quit && mode == InputMode::Help { CONTROL_C } else { self.keys[0] }
+    /// The key that the footer shows, for a binding that has any. While a view is covered, only one key quits.
+    pub(crate) fn main_key(&self, is_covered: bool) -> Key {
+        if self.action == Action::Quit && is_covered { CONTROL_C } else { self.keys[0] }
     }
 
     /// All keys as one text: `↑ k`.
@@ -381,69 +380,12 @@ pub(crate) fn view_names(views: &[ViewId]) -> String {
     names.join(", ")
 }
 
-/// The names of keys that are not characters, and their symbols in Unicode.
-const KEY_NAMES: [(KeyCode, &str, &str); 16] = [
-    (KeyCode::Char(' '), "Space", "Space"),
-    (KeyCode::Up, "Up", "↑"),
-    (KeyCode::Down, "Down", "↓"),
-    (KeyCode::Left, "Left", "←"),
-    (KeyCode::Right, "Right", "→"),
-    (KeyCode::Enter, "Enter", "Enter"),
-    (KeyCode::Esc, "Esc", "Esc"),
-    (KeyCode::Tab, "Tab", "Tab"),
-    (KeyCode::BackTab, "Shift-Tab", "Shift-Tab"),
-    (KeyCode::Backspace, "Backspace", "Backspace"),
-    (KeyCode::Delete, "Delete", "Delete"),
-    (KeyCode::Insert, "Insert", "Insert"),
-    (KeyCode::Home, "Home", "Home"),
-    (KeyCode::End, "End", "End"),
-    (KeyCode::PageUp, "PgUp", "PgUp"),
-    (KeyCode::PageDown, "PgDn", "PgDn"),
-];
-
-impl FromStr for Key {
-    type Err = String;
-
-    /// Reads `x`, `Ctrl-U`, `PgUp` or `F5`.
-    fn from_str(text: &str) -> Result<Self, String> {
-        let (control, name) = text.strip_prefix("Ctrl-").map_or((false, text), |name| (true, name));
-        let mut characters = name.chars();
-        let code = match (characters.next(), characters.as_str()) {
-            (Some(character), "") if !character.is_control() => {
-                // Terminals send lower case with Ctrl.
-                Some(KeyCode::Char(if control { character.to_ascii_lowercase() } else { character }))
-            }
-            (Some('F'), number) if !control => number.parse().ok().filter(|number| (1..=12).contains(number)).map(KeyCode::F),
-            _ => KEY_NAMES.iter().find(|(_, known, _)| *known == name).map(|(code, ..)| *code),
-        };
-        let code = code.ok_or_else(|| {
-            let names = KEY_NAMES.map(|(_, name, _)| name).join(", ");
-            format!("{text:?} is not a key: write a character such as \"x\", \"Ctrl-X\", \"F1\" to \"F12\", or one of {names}")
-        })?;
-        Ok(Self { code, control })
-    }
-}
-
-impl Key {
-    /// `Ctrl-C`, `↑`
-    pub(crate) fn label(self, set: GlyphSet) -> String {
-        let name = match (KEY_NAMES.iter().find(|(known, ..)| *known == self.code), self.code) {
-            (Some((_, name, symbol)), _) => set.choose(*symbol, *name).to_owned(),
-            (None, KeyCode::Char(character)) if self.control => character.to_ascii_uppercase().to_string(),
-            (None, KeyCode::Char(character)) => character.to_string(),
-            (None, KeyCode::F(number)) => format!("F{number}"),
-            (None, code) => format!("{code:?}"),
-        };
-        if self.control { format!("Ctrl-{name}") } else { name }
-    }
-}
-
 /// The key bindings with the changes of the user.
 #[derive(Clone, Debug)]
 pub struct KeyMap(Vec<KeyBinding>);
 
-/// It always quits.
-const CONTROL_C: Key = Key { code: KeyCode::Char('c'), control: true };
+/// It leaves a text field, and quits everywhere else.
+pub(crate) const CONTROL_C: Key = Key { code: KeyCode::Char('c'), control: true };
 
 impl Default for KeyMap {
     fn default() -> Self {
@@ -463,11 +405,7 @@ impl KeyMap {
             let is_users = first.scope == Scope::Stage && !first.is_custom && later.is_custom;
             if later.overrides(first) || is_users { later } else { first }
         });
-        match winner?.action {
-            // People leave a help page as they leave a pager, and don't expect that to stop their node.
-            Action::Quit if mode == InputMode::Help && key != CONTROL_C => Some(Action::Back),
-            action => Some(action),
-        }
+        Some(winner?.action)
     }
 
     /// The first key of an action that the run supports.
@@ -507,7 +445,7 @@ impl KeyMap {
         Self::default().changeable().map(|binding| binding.action.name()).collect()
     }
 
-    /// Replaces the keys of an action wherever it is available; an empty list disables it. Ctrl-C always quits. Returns false if
+    /// Replaces the keys of an action wherever it is available; an empty list disables it. Ctrl-C still quits. Returns false if
     /// there is no such action.
     pub fn set(&mut self, action: &str, keys: &[Key]) -> bool {
         let mut keys = keys.to_vec();
@@ -593,67 +531,6 @@ impl KeyMap {
             }
         }
         None
-    }
-}
-
-/// A key that is not necessarily a character.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum KeyCode {
-    Char(char),
-    Up,
-    Down,
-    Left,
-    Right,
-    Enter,
-    Esc,
-    Tab,
-    BackTab,
-    Backspace,
-    Delete,
-    Insert,
-    Home,
-    End,
-    PageUp,
-    PageDown,
-    /// F1 to F12.
-    F(u8),
-}
-
-/// A key, possibly with Ctrl.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Key {
-    pub code: KeyCode,
-    pub control: bool,
-}
-
-/// An input. Columns and rows begin at 0.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Input {
-    Key(Key),
-    Click { column: u16, row: u16 },
-    Wheel { column: u16, row: u16, up: bool },
-    Paste(String),
-}
-
-/// Anything that the user does to the dashboard.
-#[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
-pub enum Gesture {
-    Input(Input),
-    /// Selects what is there, and opens its menu.
-    RightClick {
-        column: u16,
-        row: u16,
-    },
-    /// A control outside the dashboard performs one of the [`actions`](crate::App::actions), whatever the user is typing.
-    Action(String),
-    /// The same for a text as the command line takes it.
-    Command(String),
-}
-
-impl From<Input> for Gesture {
-    fn from(input: Input) -> Self {
-        Self::Input(input)
     }
 }
 

@@ -86,8 +86,7 @@ fn every_key_triggers_its_action() {
         for binding in KEY_BINDINGS.iter().filter(|binding| binding.is_enabled(mode, &snapshot)) {
             for key in binding.keys {
                 let action = KeyMap::default().lookup(*key, mode, &snapshot);
-                let closes_help = mode == InputMode::Help && key.code == KeyCode::Char('q');
-                assert_eq!(action, Some(if closes_help { Action::Back } else { binding.action }), "{}", binding.name);
+                assert_eq!(action, Some(binding.action), "{}", binding.name);
             }
         }
     }

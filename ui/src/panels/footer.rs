@@ -88,6 +88,7 @@ pub(crate) fn keys(ctx: &mut RenderContext<'_>, area: Rect, mode: InputMode, pop
 /// As many key hints as fit. The last two, usually help and quit, take precedence, and so does the picker before them.
 pub(crate) fn offered_keys(ctx: &mut RenderContext<'_>, area: Rect, mode: InputMode, popup: Option<&PopUp>, offer: Offer) {
     let (theme, set) = (ctx.theme, ctx.glyphs.set);
+    let is_covered = ctx.is_covered;
     let gap = if Size::of(ctx.buf.area) == Size::Full { 3 } else { 2 };
     let enabled =
         || ctx.keys.bindings().iter().filter(|binding| !binding.keys.is_empty() && binding.is_enabled(mode, ctx.snapshot));
@@ -107,7 +108,7 @@ pub(crate) fn offered_keys(ctx: &mut RenderContext<'_>, area: Rect, mode: InputM
         None => enabled().filter(|binding| binding.in_footer).filter(has_use).collect(),
     };
     let hints: Vec<&[&KeyBinding]> = bindings.chunk_by(|a, b| a.name == b.name).collect();
-    let (label, separator) = (|binding: &KeyBinding| binding.main_key(mode).label(set), set.choose("", "/"));
+    let (label, separator) = (|binding: &KeyBinding| binding.main_key(is_covered).label(set), set.choose("", "/"));
     let columns = |group: &[&KeyBinding]| {
         let labels: Vec<String> = group.iter().map(|binding| label(binding)).collect();
         width(&labels.join(separator)) + 1 + name(group[0]).len() + gap

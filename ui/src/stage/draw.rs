@@ -42,7 +42,7 @@ const COPY_KEYS: Offer = Offer {
 
 /// While letters go into a text to hash.
 const HASHING_KEYS: Offer =
-    Offer { actions: Some(&[PreviousStep, NextStep, EmptyInput, CancelInput, Quit]), names: &[(CancelInput, "stop typing")] };
+    Offer { actions: Some(&[PreviousStep, NextStep, EmptyInput, CancelInput]), names: &[(CancelInput, "stop typing")] };
 
 impl StageState {
     /// `None` while a view is drawn instead.

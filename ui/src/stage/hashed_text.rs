@@ -55,8 +55,11 @@ impl HashedText {
     }
 
     pub(crate) fn edit(&mut self, change: &mut dyn FnMut(&mut InputLine)) {
+        let before = self.line.text().to_owned();
         change(&mut self.line);
-        self.restart();
+        if self.line.text() != before {
+            self.restart();
+        }
     }
 
     fn restart(&mut self) {

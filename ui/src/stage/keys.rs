@@ -42,11 +42,11 @@ impl StageState {
     /// Performs an action on the copy of blocks or on the text to hash. `None` if it is for neither.
     pub(crate) fn experiment(&mut self, action: Action, mode: InputMode, ui: &UiState) -> Option<Outcome> {
         match mode {
-            InputMode::Amount if action != Action::Quit => return Some(edit_amount(action, self.copy.as_mut()?)),
+            InputMode::Amount => return Some(edit_amount(action, self.copy.as_mut()?)),
             InputMode::Stage if let Some(copy) = self.shown_copy_mut(ui) => return tamper(action, copy),
             InputMode::Stage if action == Action::Enter && self.hashed.is_on_stage() => self.hashed.is_typing = true,
-            InputMode::HashedText if action == Action::CancelInput => self.hashed.is_typing = false,
-            InputMode::HashedText if action.erases_backward() => self.hashed.edit(&mut |line| line.edit(action)),
+            InputMode::HashedText if action == Action::CancelInput => self.stop_typing(),
+            InputMode::HashedText if InputLine::is_edited_by(action) => self.hashed.edit(&mut |line| line.edit(action)),
             _ => return None,
         }
         Some(Outcome::Nothing)
@@ -86,6 +86,11 @@ impl StageState {
     /// Whether the last line asks for an amount.
     pub(crate) fn is_asking(&self) -> bool {
         self.amount_input().is_some()
+    }
+
+    /// Gives the letters back to the keys of the stage.
+    pub(crate) const fn stop_typing(&mut self) {
+        self.hashed.is_typing = false;
     }
 
     /// Stops asking. The amount stays as it is.

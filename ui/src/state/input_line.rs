@@ -45,17 +45,28 @@ impl InputLine {
 
     /// Moves the cursor or deletes. Does nothing for other actions.
     pub(crate) fn edit(&mut self, action: Action) {
-        self.0.handle(match action {
-            Action::CursorLeft => InputRequest::GoToPrevChar,
-            Action::CursorRight => InputRequest::GoToNextChar,
-            Action::CursorToStart => InputRequest::GoToStart,
-            Action::CursorToEnd => InputRequest::GoToEnd,
-            Action::DeleteInputCharacter => InputRequest::DeletePrevChar,
-            Action::DeleteNextCharacter => InputRequest::DeleteNextChar,
-            Action::DeleteWord => InputRequest::DeletePrevWord,
-            Action::EmptyInput => InputRequest::DeleteFromStart,
-            _ => return,
-        });
+        let Some(request) = request_for(action) else { return };
+        if !matches!(action, Action::WordRight | Action::DeleteNextWord) {
+            self.0.handle(request);
+            return;
+        }
+
+        // A shell stops at the end of the next word, whereas `tui_input` would stop at its start.
+        while self.at_cursor().is_some_and(|character| !character.is_alphanumeric()) {
+            self.0.handle(request);
+        }
+        while self.at_cursor().is_some_and(char::is_alphanumeric) {
+            self.0.handle(request);
+        }
+    }
+
+    pub(crate) const fn is_edited_by(action: Action) -> bool {
+        request_for(action).is_some()
+    }
+
+    /// `None` at the end of the text.
+    pub(crate) fn at_cursor(&self) -> Option<char> {
+        self.text().chars().nth(self.0.cursor())
     }
 
     /// Draws the text and the cursor in up to `columns`. A longer text is scrolled so that the cursor is visible.
@@ -74,4 +85,19 @@ impl InputLine {
             theme.title,
         );
     }
+}
+
+const fn request_for(action: Action) -> Option<InputRequest> {
+    Some(match action {
+        Action::CursorLeft => InputRequest::GoToPrevChar,
+        Action::CursorRight | Action::WordRight => InputRequest::GoToNextChar,
+        Action::WordLeft => InputRequest::GoToPrevWord,
+        Action::CursorToStart => InputRequest::GoToStart,
+        Action::CursorToEnd => InputRequest::GoToEnd,
+        Action::DeleteInputCharacter => InputRequest::DeletePrevChar,
+        Action::DeleteNextCharacter | Action::DeleteNextWord => InputRequest::DeleteNextChar,
+        Action::DeleteWord => InputRequest::DeletePrevWord,
+        Action::EmptyInput => InputRequest::DeleteFromStart,
+        _ => return None,
+    })
 }

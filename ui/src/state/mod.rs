@@ -443,6 +443,8 @@ pub(crate) struct RenderContext<'a> {
     pub transcript: &'a mut Vec<(Rect, String)>,
     /// The panel being drawn has the focus.
     pub active: bool,
+    /// The user has opened something over the view.
+    pub is_covered: bool,
     /// Rows in the panel with the focus.
     pub page_rows: u16,
     /// The selected row, without its mark.

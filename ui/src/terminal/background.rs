@@ -3,11 +3,12 @@
 //! The answer is `ESC ] 11;rgb:1e1e/1e1e/2e2e`, and then a bell or `ESC \`. It shares the input with the user, and can arrive late or
 //! in pieces. So it is read from the same stream of events as the keys: none of its characters acts as a key, and no key is lost.
 
+use super::keyboard::event::Event;
 use crate::app::options::Options;
+use crate::keys::{Gesture, Input, Key, KeyCode};
 use crate::style::contrast::Rgb;
 use crate::style::palette::ColorDepth;
 use crate::style::theme::ThemeName;
-use ratatui::crossterm::event::{Event, KeyCode, KeyEvent, KeyModifiers};
 use std::io::{self, Write as _};
 use std::time::{Duration, Instant};
 
@@ -61,23 +62,29 @@ impl Answers {
         self.asked = Some(asked);
     }
 
-    /// Returns the event, unless it is a part of an answer.
-    pub(super) fn filter(&mut self, event: Event, now: Instant) -> Option<Event> {
-        let Some(key) = event.as_key_press_event() else { return Some(event) };
+    /// Returns its gesture, unless it is a part of an answer.
+    pub(super) fn filter(&mut self, event: Event, now: Instant) -> Option<Gesture> {
+        let Event::Gesture(gesture) = event else {
+            self.state = State::Answer(String::new());
+            self.last_event = Some(now);
+            return None;
+        };
+        let (Gesture::Input(Input::Key(key)) | Gesture::Alt(key)) = gesture else { return Some(gesture) };
+        let has_alt = matches!(gesture, Gesture::Alt(_));
+
         let is_late = self.last_event.replace(now).is_some_and(|last| now.duration_since(last) > MAX_PAUSE);
         if is_late {
             self.state = State::Keys;
         }
         self.asked.take_if(|asked| now.duration_since(*asked) > MAX_DELAY);
-        (!self.consume(key)).then_some(event)
+        (!self.consume(key, has_alt)).then_some(gesture)
     }
 
-    fn consume(&mut self, KeyEvent { code, modifiers, .. }: KeyEvent) -> bool {
-        let has_alt = modifiers.contains(KeyModifiers::ALT);
-        let is_bell = code == KeyCode::Char('g') && modifiers.contains(KeyModifiers::CONTROL);
+    fn consume(&mut self, Key { code, control }: Key, has_alt: bool) -> bool {
+        let is_bell = code == KeyCode::Char('g') && control;
         let (state, is_consumed) = match (std::mem::take(&mut self.state), code) {
-            (_, KeyCode::Char(']')) if has_alt => (State::Answer(String::new()), true),
-            // Unless an answer is expected, these two are the user's keys.
+            // Unless an answer is expected, Esc and `]` are the user's keys.
+            (_, KeyCode::Char(']')) if has_alt && self.asked.is_some() => (State::Answer(String::new()), true),
             (State::AfterEscape, KeyCode::Char(']')) if self.asked.is_some() => (State::Answer(String::new()), true),
             (State::AfterAnswer, KeyCode::Char('\\')) => (State::Keys, true),
 
@@ -89,7 +96,7 @@ impl Answers {
                 self.read(&text);
                 (State::AfterAnswer, true)
             }
-            (State::Answer(mut text), KeyCode::Char(character)) if can_follow(&text, character) => {
+            (State::Answer(mut text), KeyCode::Char(character)) if !control && can_follow(&text, character) => {
                 text.push(character);
                 (State::Answer(text), true)
             }
@@ -136,6 +143,10 @@ mod tests {
 
     const NORD: Option<Rgb> = Some(Rgb([0x2e, 0x34, 0x40]));
 
+    fn pressed(key: &str) -> Event {
+        Event::Gesture(Input::Key(key.parse().unwrap()).into())
+    }
+
     /// Feeds a text in which `<` and `>` stand for `ESC ]` and `ESC \` in one piece, `~` for Esc, and `|` for a pause that is too long.
     /// Returns the keys that are left, and the background.
     fn filtered(text: &str) -> (String, Option<Rgb>) {
@@ -144,19 +155,20 @@ mod tests {
         answers.expect(now);
         let mut keys = String::new();
         for character in text.chars() {
-            let key = match character {
-                '<' => KeyEvent::new(KeyCode::Char(']'), KeyModifiers::ALT),
-                '>' => KeyEvent::new(KeyCode::Char('\\'), KeyModifiers::ALT),
-                '\x07' => KeyEvent::new(KeyCode::Char('g'), KeyModifiers::CONTROL),
-                '~' => KeyCode::Esc.into(),
+            let event = match character {
+                '<' => Event::Answer,
+                '>' => Event::Gesture(Gesture::Alt("\\".parse().unwrap())),
+                '\x07' => pressed("Ctrl-G"),
+                '\x03' => pressed("Ctrl-C"),
+                '~' => pressed("Esc"),
                 '|' => {
                     now += Duration::from_millis(1);
                     continue;
                 }
-                _ => KeyCode::Char(character).into(),
+                _ => pressed(&character.to_string()),
             };
             now += MAX_PAUSE;
-            keys.extend(answers.filter(Event::Key(key), now).map(|_| character));
+            keys.extend(answers.filter(event, now).map(|_| character));
         }
         (keys, answers.background)
     }
@@ -182,6 +194,7 @@ mod tests {
     #[test]
     fn keys_that_look_like_an_answer_stay_keys() {
         assert_eq!(filtered("<q1").0, "q1");
+        assert_eq!(filtered("<11;rgb:2e\x03").0, "\x03");
         assert_eq!(filtered("|~]1").0, "~]1");
         assert_eq!(filtered("<11;rgb:2e|3").0, "3");
         assert_eq!(filtered("<11;rgb:0/0/0>~]1").0, "~]1");

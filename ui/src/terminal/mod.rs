@@ -2,7 +2,7 @@
 
 mod background;
 mod job_control;
-mod keyboard;
+pub(crate) mod keyboard;
 
 use crate::app::App;
 use crate::app::options::Options;
@@ -11,12 +11,12 @@ use crate::state::Switching;
 use crate::style::palette::ColorDepth;
 use crate::style::theme::ThemeName;
 use keyboard::Keyboard;
-use ratatui::Terminal;
 use ratatui::backend::CrosstermBackend;
 use ratatui::crossterm::event::{DisableBracketedPaste, DisableMouseCapture, EnableBracketedPaste, EnableMouseCapture};
 use ratatui::crossterm::style::force_color_output;
 use ratatui::crossterm::{cursor, execute, queue, terminal};
 use ratatui::layout::Rect;
+use ratatui::{Terminal, TerminalOptions, Viewport};
 use rumormill_scenario::preset::gallery::Choice;
 use rumormill_scenario::state::model::{RunCommand, RunSnapshot, Snapshot, UserCommand};
 use std::env;
@@ -38,6 +38,10 @@ const IDLE_AFTER: Duration = Duration::from_secs(3);
 const ANIMATION_FRAME: Duration = Duration::from_millis(80);
 /// If a poll takes this much longer than requested, the process was stopped, and another program may have changed the terminal.
 const SUSPENDED: Duration = Duration::from_secs(2);
+
+/// For a pseudo-terminal whose size was never set, as under `script` in CI.
+const USUAL_COLUMNS: u16 = 80;
+const USUAL_ROWS: u16 = 24;
 
 /// Not the size of a terminal. When the size changes, the screen is cleared and drawn again.
 const CLEAR: (u16, u16) = (0, 0);
@@ -67,7 +71,14 @@ pub fn restore_terminal() {
 
 /// Columns of the terminal; `None` without one.
 pub fn terminal_columns() -> Option<usize> {
-    io::stdout().is_terminal().then(|| terminal::size().ok()).flatten().map(|(columns, _)| columns.into())
+    io::stdout().is_terminal().then(|| size().ok()).flatten().map(|(columns, _)| columns.into())
+}
+
+fn size() -> io::Result<(u16, u16)> {
+    let (columns, rows) = terminal::size()?;
+    let columns = if columns == 0 { USUAL_COLUMNS } else { columns };
+    let rows = if rows == 0 { USUAL_ROWS } else { rows };
+    Ok((columns, rows))
 }
 
 /// Makes a running dashboard set up the terminal again. Call it after SIGCONT. Without it, the dashboard notices only if it was
@@ -76,27 +87,17 @@ pub fn resume() {
     RESUMED.store(true, Ordering::SeqCst);
 }
 
-/// Returns an error if the terminal was closed. Reading from a closed terminal returns immediately, so the dashboard would spin.
-#[cfg(unix)]
-fn check_terminal() -> io::Result<()> {
-    use rustix::event::{PollFd, PollFlags, Timespec, poll};
-    let input = io::stdin();
-    let mut watched = [PollFd::new(&input, PollFlags::IN)];
-    let now = Timespec { tv_sec: 0, tv_nsec: 0 };
-    match poll(&mut watched, Some(&now)) {
-        // An interrupted check is repeated with the next frame.
-        Ok(_) | Err(rustix::io::Errno::INTR) => {}
-        Err(error) => return Err(error.into()),
-    }
-    if watched[0].revents().intersects(PollFlags::HUP | PollFlags::ERR | PollFlags::NVAL) {
-        return Err(io::Error::new(io::ErrorKind::BrokenPipe, "the terminal was closed"));
-    }
-    Ok(())
+fn closed() -> io::Error {
+    io::Error::new(io::ErrorKind::BrokenPipe, "the terminal was closed")
 }
 
-#[cfg(not(unix))]
-fn check_terminal() -> io::Result<()> {
-    Ok(())
+/// Operations on a closed terminal fail with various errors. On Linux, EIO comes a moment before it stops being a terminal.
+fn explain(error: io::Error) -> io::Error {
+    #[cfg(unix)]
+    if rustix::io::Errno::from_io_error(&error) == Some(rustix::io::Errno::IO) {
+        return closed();
+    }
+    if io::stdin().is_terminal() { error } else { closed() }
 }
 
 fn enter(has_mouse: bool) -> io::Result<()> {
@@ -122,7 +123,7 @@ fn enter(has_mouse: bool) -> io::Result<()> {
 /// call, so that the shell doesn't flash by.
 ///
 /// # Errors
-/// If standard input or output is not a terminal, or if the terminal is closed or fails.
+/// If standard input or output is not a terminal, or if the terminal fails. [`io::ErrorKind::BrokenPipe`] means that it was closed.
 pub fn show(
     options: Options,
     switching: Switching,
@@ -173,11 +174,7 @@ fn open(options: Options, switching: Switching, host: Host<'_>) -> io::Result<Op
     if !matches!(result, Ok(Some(_))) {
         restore_terminal();
     }
-    if result.is_err() {
-        // Operations on a closed terminal fail with various errors.
-        check_terminal()?;
-    }
-    result
+    result.map_err(explain)
 }
 
 /// The program that runs the dashboard. [`show`] describes the fields.
@@ -222,14 +219,16 @@ impl<'a> Dashboard<'a> {
         if !ACTIVE.load(Ordering::SeqCst) {
             enter(options.mouse)?;
         }
-        let mut keyboard = Keyboard::open()?;
+        let mut keyboard = Keyboard::new();
         let inputs = if background::ask(&options)? { keyboard.await_background()? } else { Vec::new() };
         let adapts_theme = options.theme == ThemeName::Default && options.colors != ColorDepth::Sixteen;
         let output: Box<dyn Write> = Box::new(io::stdout());
+        // Otherwise ratatui would ask for the size itself, and take 0x0 literally.
+        let viewport = Viewport::Fixed(Rect::ZERO);
 
         let mut dashboard = Self {
             host,
-            screen: Terminal::new(CrosstermBackend::new(output))?,
+            screen: Terminal::with_options(CrosstermBackend::new(output), TerminalOptions { viewport })?,
             size: CLEAR,
             has_mouse: options.mouse,
             adaptive_colors: adapts_theme.then_some(options.colors),
@@ -249,7 +248,6 @@ impl<'a> Dashboard<'a> {
     fn run(mut self) -> io::Result<Option<Choice>> {
         while ACTIVE.load(Ordering::SeqCst) && !self.host.should_stop.load(Ordering::Relaxed) {
             self.update();
-            check_terminal()?;
             if RESUMED.swap(false, Ordering::SeqCst) && self.return_to_terminal()?.is_break() {
                 break;
             }
@@ -258,8 +256,10 @@ impl<'a> Dashboard<'a> {
             self.await_inputs()?;
             self.pass_time();
             for input in std::mem::take(&mut self.inputs) {
-                if self.handle(&input)?.is_break() {
-                    return Ok(None);
+                for gesture in keyboard::meaning_of(input, &self.app) {
+                    if self.handle(&gesture)?.is_break() {
+                        return Ok(None);
+                    }
                 }
                 if let Some(choice) = self.app.choice() {
                     // This frame stays until the next run has a dashboard.
@@ -311,7 +311,7 @@ impl<'a> Dashboard<'a> {
     }
 
     fn draw_if_due(&mut self) -> io::Result<()> {
-        let size = terminal::size()?;
+        let size = size()?;
         if size != self.size {
             self.size = size;
             // The size is polled, and whoever drags the window's edge should see it follow.

@@ -227,6 +227,9 @@ fn check_key(action: Action) {
         Action::DeleteInputCharacter => check_edit(action, "ab cXd"),
         Action::DeleteNextCharacter => check_edit(action, "ab c X"),
         Action::DeleteWord => check_edit(action, "ab Xd"),
+        Action::WordLeft => check_edit(action, "ab Xc d"),
+        Action::WordRight => check_edit(action, "ab c dX"),
+        Action::DeleteNextWord => check_edit(action, "ab c X"),
         Action::EmptyInput => check_edit(action, "Xd"),
         Action::PreviousCommand | Action::NextCommand => {
             press(&mut app, ":");
@@ -629,7 +632,7 @@ fn every_key_does_what_its_help_says() {
 fn popup_receives_all_keys() {
     let mut app = app();
     act(&mut app, Action::Kill);
-    assert_eq!(press(&mut app, "qP8x"), None, "letters have no effect");
+    assert_eq!(press(&mut app, "P8x"), None, "letters have no effect");
     assert_eq!(app.ui.view(), ViewId::Cluster);
     let control_c = Key { code: KeyCode::Char('c'), control: true };
     assert_eq!(app.respond(&Input::Key(control_c).into()), Some(UserCommand::Quit.into()));

@@ -84,6 +84,7 @@ mod host;
 mod incidents;
 mod keys;
 mod layout;
+mod leaving;
 mod location;
 mod menu;
 mod network;
@@ -97,6 +98,8 @@ mod selection;
 mod single_node;
 mod stage;
 mod sync;
+#[cfg(all(unix, feature = "terminal"))]
+mod text_fields;
 mod watch;
 
 const SIZES: [(u16, u16); 4] = [(120, 36), (80, 24), (60, 15), (10, 3)];

@@ -91,8 +91,9 @@ fn draw_field(ctx: &mut RenderContext<'_>, field: Rect, text: &HashedText, suffi
     } else {
         writer.put(&end_of(text.line().text(), columns, ellipsis), theme.title);
     }
-    // The cursor takes the place of the space before the nonce.
-    writer.put(if text.is_typing { suffix.trim_start() } else { suffix }, theme.warn.bold()).put(&remark, theme.label);
+    // At the end, the cursor takes the place of the space before the nonce.
+    let ends_with_cursor = text.is_typing && text.line().at_cursor().is_none();
+    writer.put(if ends_with_cursor { suffix.trim_start() } else { suffix }, theme.warn.bold()).put(&remark, theme.label);
 }
 
 /// What the hash was one key earlier, two keys earlier, and so on.

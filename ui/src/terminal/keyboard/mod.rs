@@ -1,18 +1,24 @@
-//! Turns what the terminal sends into the dashboard's [`Input`]s, and never waits for longer than it's asked to.
+//! Turns what the terminal sends into [`Gesture`]s, and never waits for longer than it's asked to.
 
-#[cfg(not(unix))]
+#[cfg(any(not(unix), test))]
+#[cfg_attr(unix, expect(dead_code, reason = "only its tests run here"))]
 mod console;
 #[cfg(unix)]
-mod sequences;
+mod decode;
+pub(crate) mod event;
+#[cfg(unix)]
+pub(crate) mod sequences;
+#[cfg(unix)]
+mod syntax;
 #[cfg(unix)]
 mod unix;
 
 use super::background::{self, Answers};
+use crate::app::App;
 use crate::keys::{Gesture, Input, Key, KeyCode};
 use crate::style::contrast::Rgb;
 #[cfg(not(unix))]
 use console::Events;
-use ratatui::crossterm::event::{self, Event, KeyEventKind, KeyModifiers, MouseButton, MouseEventKind};
 use std::io;
 use std::time::{Duration, Instant};
 #[cfg(unix)]
@@ -24,25 +30,15 @@ pub(super) struct Keyboard {
 }
 
 impl Keyboard {
-    pub(super) fn open() -> io::Result<Self> {
-        Ok(Self { events: Events::open()?, answers: Answers::default() })
+    pub(super) fn new() -> Self {
+        Self { events: Events::new(), answers: Answers::default() }
     }
 
     /// Returns the inputs that arrive within `wait`. It can return earlier without any.
     pub(super) fn read(&mut self, wait: Duration) -> io::Result<Vec<Gesture>> {
         let mut inputs = Vec::new();
         for event in self.events.read(wait)? {
-            let Some(mut event) = self.answers.filter(event, Instant::now()) else { continue };
-
-            // tmux turns Esc and a quick arrow into one sequence for Alt and that arrow. No key is bound with Alt.
-            if cfg!(unix)
-                && let Event::Key(key) = &mut event
-                && key.modifiers.contains(KeyModifiers::ALT)
-            {
-                key.modifiers.remove(KeyModifiers::ALT);
-                inputs.push(Input::Key(Key { code: KeyCode::Esc, control: false }).into());
-            }
-            inputs.extend(gesture_of(event));
+            inputs.extend(self.answers.filter(event, Instant::now()));
         }
         Ok(inputs)
     }
@@ -67,87 +63,17 @@ impl Keyboard {
     }
 }
 
-/// Translates an event of the terminal, if the dashboard uses it.
-fn gesture_of(event: Event) -> Option<Gesture> {
-    if let Event::Mouse(event::MouseEvent { kind: MouseEventKind::Down(MouseButton::Right), column, row, .. }) = event {
-        return Some(Gesture::RightClick { column, row });
-    }
-    input_of(event).map(Gesture::Input)
-}
-
-fn input_of(event: Event) -> Option<Input> {
-    match event {
-        // Some terminals report releases too.
-        Event::Key(key) if key.kind == KeyEventKind::Release => None,
-        // Windows reports AltGr as Ctrl and Alt, with the character that it has produced. A shortcut has a plain letter or digit.
-        Event::Key(event::KeyEvent { code: event::KeyCode::Char(character), modifiers, .. })
-            if modifiers.contains(KeyModifiers::CONTROL | KeyModifiers::ALT)
-                && !character.is_ascii_alphanumeric()
-                && character != ' ' =>
-        {
-            Some(Input::Key(Key { code: KeyCode::Char(character), control: false }))
+/// What the user has meant by a gesture. tmux and screen send Esc and a quick key just like that key with Alt, which only a field has a
+/// use for.
+pub(crate) fn meaning_of(gesture: Gesture, app: &App) -> Vec<Gesture> {
+    match gesture {
+        Gesture::Alt(key) if cfg!(unix) && !app.takes_alt(key) => {
+            let escape = Key { code: KeyCode::Esc, control: false };
+            vec![Input::Key(escape).into(), Input::Key(key).into()]
         }
-        // Windows uses Alt for its own shortcuts.
-        Event::Key(key) if !key.modifiers.contains(KeyModifiers::ALT) => {
-            Some(Input::Key(Key { code: key_code(key.code)?, control: key.modifiers.contains(KeyModifiers::CONTROL) }))
-        }
-        Event::Mouse(event::MouseEvent { kind, column, row, .. }) => match kind {
-            MouseEventKind::Down(MouseButton::Left) => Some(Input::Click { column, row }),
-            MouseEventKind::ScrollUp => Some(Input::Wheel { column, row, up: true }),
-            MouseEventKind::ScrollDown => Some(Input::Wheel { column, row, up: false }),
-            _ => None,
-        },
-        Event::Paste(text) => Some(Input::Paste(text)),
-        _ => None,
+        gesture => vec![gesture],
     }
 }
 
-fn key_code(code: event::KeyCode) -> Option<KeyCode> {
-    Some(match code {
-        event::KeyCode::Char(character) => KeyCode::Char(character),
-        event::KeyCode::Up => KeyCode::Up,
-        event::KeyCode::Down => KeyCode::Down,
-        event::KeyCode::Left => KeyCode::Left,
-        event::KeyCode::Right => KeyCode::Right,
-        event::KeyCode::Enter => KeyCode::Enter,
-        event::KeyCode::Esc => KeyCode::Esc,
-        event::KeyCode::Tab => KeyCode::Tab,
-        event::KeyCode::BackTab => KeyCode::BackTab,
-        event::KeyCode::Backspace => KeyCode::Backspace,
-        event::KeyCode::Delete => KeyCode::Delete,
-        event::KeyCode::Insert => KeyCode::Insert,
-        event::KeyCode::Home => KeyCode::Home,
-        event::KeyCode::End => KeyCode::End,
-        event::KeyCode::PageUp => KeyCode::PageUp,
-        event::KeyCode::PageDown => KeyCode::PageDown,
-        event::KeyCode::F(number) => KeyCode::F(number),
-        _ => return None,
-    })
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use ratatui::crossterm::event::KeyEvent;
-
-    #[test]
-    fn releases_and_shortcuts_of_the_terminal_are_ignored() {
-        let key = |modifiers, kind| input_of(Event::Key(KeyEvent::new_with_kind(event::KeyCode::Char('q'), modifiers, kind)));
-        let quit = |control| Some(Input::Key(Key { code: KeyCode::Char('q'), control }));
-        assert_eq!(key(KeyModifiers::NONE, KeyEventKind::Press), quit(false));
-        assert_eq!(key(KeyModifiers::CONTROL, KeyEventKind::Repeat), quit(true));
-        assert_eq!(key(KeyModifiers::NONE, KeyEventKind::Release), None);
-        assert_eq!(key(KeyModifiers::ALT, KeyEventKind::Press), None);
-    }
-
-    #[test]
-    fn character_typed_with_altgr_is_no_shortcut() {
-        let key = |character| {
-            input_of(Event::Key(KeyEvent::new(event::KeyCode::Char(character), KeyModifiers::CONTROL | KeyModifiers::ALT)))
-        };
-        for character in "[]{}|$@€ą".chars() {
-            assert_eq!(key(character), Some(Input::Key(Key { code: KeyCode::Char(character), control: false })));
-        }
-        assert_eq!(key('q'), None);
-    }
-}
+#[cfg(all(test, unix))]
+mod tests;

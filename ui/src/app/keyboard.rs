@@ -1,0 +1,146 @@
+//! Whether a key or a paste is text, closes something, or has an action. Text never acts as keys.
+
+use super::App;
+use super::notices::Description;
+use crate::input::command_line;
+use crate::input::outcome::Outcome;
+use crate::input::popup::PopUp;
+use crate::keys::{Action, CONTROL_C, Input, InputMode, Key, KeyCode};
+use crate::state::Switching;
+use rumormill_scenario::state::model::RunCommand;
+
+impl App {
+    /// Whether a key requests to suspend the process (Ctrl-Z).
+    pub fn is_suspend(&self, input: &Input) -> bool {
+        self.is_for_terminal(input, Action::Suspend)
+    }
+
+    /// Whether a key has an action that the terminal carries out, even in a text field.
+    pub(crate) fn is_for_terminal(&self, input: &Input, action: Action) -> bool {
+        let Input::Key(key) = input else { return false };
+        !self.is_text(*key) && self.keys.lookup(*key, InputMode::Help, &self.ui.snapshot) == Some(action)
+    }
+
+    fn is_text(&self, key: Key) -> bool {
+        key.character().is_some() && self.input_mode().takes_text()
+    }
+
+    /// Whether the user has opened something over the view. People leave that as they leave a pager, and don't expect it to end the run.
+    pub(super) fn is_covered(&self) -> bool {
+        let has_picker = self.picker.is_some() && self.ui.switching != Switching::BeforeFirstRun;
+        let has_description = self.notices.description(&self.ui) == Some(Description::Requested);
+        has_picker || has_description || self.ui.location.is_covered()
+    }
+
+    pub(super) fn handle_key(&mut self, key: Key) -> Option<RunCommand> {
+        let mode = self.input_mode();
+        if key == CONTROL_C && mode.takes_text() {
+            return self.leave_text(mode);
+        }
+
+        if !self.is_text(key)
+            && let Some(action) = self.keys.lookup(key, mode, &self.ui.snapshot)
+        {
+            return match action {
+                Action::Quit if key != CONTROL_C && self.is_covered() => self.act(Action::Back),
+                _ if self.is_meant_for_previous_slide(action) => None,
+                _ => self.act(action),
+            };
+        }
+
+        self.notices.dismiss();
+        if !mode.takes_text() {
+            self.notices.message = self.keys.unavailable(key, mode, &self.ui.snapshot);
+        }
+        self.type_char(key.character()?)
+    }
+
+    /// Also leaves a text on the stage behind this one, so that the next Ctrl-C quits.
+    fn leave_text(&mut self, mode: InputMode) -> Option<RunCommand> {
+        let command = self.act(if mode == InputMode::Form { Action::Cancel } else { Action::CancelInput });
+        self.stage.stop_typing();
+        command
+    }
+
+    pub(super) fn handle_alt(&mut self, key: Key) -> Option<RunCommand> {
+        if !self.input_mode().takes_text() {
+            return None;
+        }
+        self.act(key.edit_with_alt()?)
+    }
+
+    /// Whether a key with Alt is meant for a field. People edit a number with the same habits as a text.
+    #[cfg_attr(not(feature = "terminal"), allow(dead_code, reason = "only a terminal confuses Alt with Esc"))]
+    pub(crate) fn takes_alt(&self, key: Key) -> bool {
+        let edits_number = self.popup.as_ref().is_some_and(PopUp::takes_number) && key.edit_with_alt().is_some();
+        edits_number || self.input_mode().takes_text()
+    }
+
+    /// Programs with the methods of earlier releases may never let time pass, so all their keys count.
+    fn is_meant_for_previous_slide(&self, action: Action) -> bool {
+        action == Action::NextStep && self.playback.has_unread_slide() && !self.ui.play.is_limited
+    }
+
+    fn type_char(&mut self, character: char) -> Option<RunCommand> {
+        if let Some(popup) = &mut self.popup {
+            popup.type_char(character);
+            return None;
+        }
+
+        self.insert(character.encode_utf8(&mut [0; 4]))
+    }
+
+    fn insert(&mut self, text: &str) -> Option<RunCommand> {
+        if let Some(picker) = &mut self.picker {
+            picker.insert(text);
+            return None;
+        }
+
+        let outcome = match self.stage.insert(text, self.input_mode()) {
+            Some(outcome) => {
+                self.playback.stop_autoplay();
+                outcome
+            }
+            None => self.typing.insert(text, &mut self.pages, &self.ui),
+        };
+        self.apply(outcome)
+    }
+
+    pub(super) fn paste(&mut self, text: &str) -> Option<RunCommand> {
+        let text = text.trim_end_matches(['\r', '\n']);
+        self.notices.message = None;
+        if let Some(popup) = &mut self.popup {
+            popup.paste(text);
+            return None;
+        }
+
+        let mode = self.input_mode();
+        if mode == InputMode::Command && self.typing.command_line.line().text().is_empty() {
+            return self.insert(command_line::without_prompt(text));
+        }
+        if !mode.takes_text() {
+            return self.apply(Outcome::rejected("nothing was pasted: first open the command line, a filter or a form"));
+        }
+        self.insert(text)
+    }
+}
+
+impl Key {
+    const fn character(self) -> Option<char> {
+        match self.code {
+            KeyCode::Char(character) if !self.control => Some(character),
+            _ => None,
+        }
+    }
+
+    /// What it does in a text while Alt is held, as in a shell.
+    const fn edit_with_alt(self) -> Option<Action> {
+        match (self.code, self.control) {
+            (KeyCode::Char('b') | KeyCode::Left, false) => Some(Action::WordLeft),
+            (KeyCode::Char('f') | KeyCode::Right, false) => Some(Action::WordRight),
+            (KeyCode::Char('d') | KeyCode::Delete, false) => Some(Action::DeleteNextWord),
+            (KeyCode::Backspace, _) | (KeyCode::Char('h'), true) => Some(Action::DeleteWord),
+            _ => None,
+        }
+    }
+}

@@ -1,0 +1,56 @@
+//! Leaving what covers a view, and leaving a list.
+
+use super::*;
+
+#[test]
+fn esc_or_q_closes_whatever_covers_a_view() {
+    let described = Snapshot { about: "A ring of nodes.".to_owned(), ..snapshots::snapshot(snapshots::TICK) };
+    for opener in ["?", "??", "f", "E", "O", "i", "x", "l", "|"] {
+        for closer in [KeyCode::Esc, KeyCode::Char('q')] {
+            let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, described.clone());
+            press_code(&mut app, KeyCode::Esc);
+            let plain = page(&mut app);
+
+            press(&mut app, opener);
+            let covered = page(&mut app);
+            assert_ne!(covered, plain, "{opener}");
+            assert!(!covered.lines().last().unwrap().contains("q quit"), "{covered}");
+
+            assert_eq!(press_code(&mut app, closer), None, "{opener}");
+            assert_eq!(page(&mut app), plain, "{opener}");
+            assert_eq!(press(&mut app, "q"), Some(UserCommand::Quit.into()), "{opener}");
+        }
+    }
+}
+
+#[test]
+fn q_quits_over_what_the_user_has_not_opened() {
+    let described = Snapshot { about: "A ring of nodes.".to_owned(), ..snapshots::snapshot(snapshots::TICK) };
+    let mut introduced = app_with(ThemeName::Default, GlyphSet::Unicode, described);
+    assert!(page(&mut introduced).contains("A ring of nodes."));
+    assert_eq!(press(&mut introduced, "q"), Some(UserCommand::Quit.into()));
+
+    let mut choosing = App::default();
+    choosing.set_switching(Switching::BeforeFirstRun);
+    assert_eq!(press(&mut choosing, "/ring\nq"), Some(UserCommand::Quit.into()));
+}
+
+#[test]
+fn list_follows_its_newest_row_again_once_it_loses_the_focus() {
+    let run = played("partition-heal", Duration::from_secs(90));
+    for list in ["1w", "1ww", "2w", "2ww", "4", "6"] {
+        let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, run.clone());
+        press(&mut app, &format!("{list}y"));
+        let newest = app.copied.take();
+
+        press(&mut app, "G");
+        drawn(&mut app, 180, 50);
+        press(&mut app, "y");
+        assert_ne!(app.copied.take(), newest, "{list}");
+
+        press(&mut app, "w");
+        drawn(&mut app, 180, 50);
+        press(&mut app, "Wy");
+        assert_eq!(app.copied.take(), newest, "{list}");
+    }
+}

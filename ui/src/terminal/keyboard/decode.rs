@@ -1,0 +1,133 @@
+//! What one character or escape sequence means, in the dialects of xterm, rxvt, kitty and the Linux console.
+
+use crate::keys::{Gesture, Input, Key, KeyCode};
+
+pub(super) const ESC: u8 = 0x1b;
+
+/// The bits of a key's modifiers, which a sequence has as their sum plus one.
+const SHIFT: u32 = 1;
+const ALT: u32 = 2;
+const CONTROL: u32 = 4;
+/// iTerm2 can report Option as this.
+const META: u32 = 8;
+
+/// The bits of a mouse button's number that stand for Shift, Alt and Ctrl.
+const MOUSE_MODIFIERS: u32 = 0b1_1100;
+/// Older mouse reports add this to a number, to make it printable.
+const MOUSE_OFFSET: u32 = 32;
+
+/// `None` for anything that the dashboard has no use for.
+pub(super) fn decode(bytes: &[u8]) -> Option<Gesture> {
+    match bytes {
+        [ESC, b'[', b'M', button, column, row] => {
+            let [button, column, row] = [button, column, row].map(|byte| u32::from(*byte).checked_sub(MOUSE_OFFSET));
+            mouse(&[button?, column?, row?])
+        }
+        [ESC, b'[', b'<', report @ .., b'M'] => mouse(&numbers(report)?),
+        [ESC, b'[', report @ .., b'M'] => {
+            let [button, column, row] = numbers(report)?[..] else { return None };
+            mouse(&[button.checked_sub(MOUSE_OFFSET)?, column, row])
+        }
+
+        [ESC, b'[', b'[', letter @ b'A'..=b'E'] => Some(press(KeyCode::F(letter - b'A' + 1), 0)),
+        [ESC, b'O', b'c'] => Some(press(KeyCode::Right, CONTROL)),
+        [ESC, b'O', b'd'] => Some(press(KeyCode::Left, CONTROL)),
+        // The position of the cursor looks like F3.
+        [ESC, b'[', .., b'R'] => None,
+        [ESC, b'[' | b'O', parameters @ .., last] => special_key(&numbers(parameters)?, *last),
+
+        [ESC, rest @ ..] if !rest.is_empty() => match decode(rest)? {
+            Gesture::Input(Input::Key(key)) => Some(Gesture::Alt(key)),
+            _ => None,
+        },
+        _ => character(str::from_utf8(bytes).ok()?.parse().ok()?, 0),
+    }
+}
+
+/// Reads parameters such as `1;5`. An omitted one is 1, and the details after a colon don't matter.
+fn numbers(parameters: &[u8]) -> Option<Vec<u32>> {
+    let mut numbers = Vec::new();
+    for parameter in str::from_utf8(parameters).ok()?.split(';') {
+        let digits = parameter.split(':').next()?;
+        numbers.push(if digits.is_empty() { 1 } else { digits.parse().ok()? });
+    }
+    Some(numbers)
+}
+
+fn mouse(report: &[u32]) -> Option<Gesture> {
+    let &[button, column, row] = report else { return None };
+    // Positions begin at 1. Beyond column 223, screen sends 0.
+    let column = u16::try_from(column).ok()?.checked_sub(1)?;
+    let row = u16::try_from(row).ok()?.checked_sub(1)?;
+
+    match button & !MOUSE_MODIFIERS {
+        0 => Some(Input::Click { column, row }.into()),
+        2 => Some(Gesture::RightClick { column, row }),
+        64 => Some(Input::Wheel { column, row, up: true }.into()),
+        65 => Some(Input::Wheel { column, row, up: false }.into()),
+        _ => None,
+    }
+}
+
+fn special_key(parameters: &[u32], last: u8) -> Option<Gesture> {
+    let number = *parameters.first()?;
+    let modifiers = parameters.get(1).map_or(0, |sum| sum.saturating_sub(1));
+
+    let code = match last {
+        b'A' => KeyCode::Up,
+        b'B' => KeyCode::Down,
+        b'C' => KeyCode::Right,
+        b'D' => KeyCode::Left,
+        b'F' => KeyCode::End,
+        b'H' => KeyCode::Home,
+        b'Z' => KeyCode::BackTab,
+        b'P'..=b'S' => KeyCode::F(last - b'P' + 1),
+        b'~' => numbered_key(number)?,
+        b'^' => return Some(press(numbered_key(number)?, CONTROL)),
+        b'u' => return character(char::from_u32(number)?, modifiers),
+        _ => return None,
+    };
+    Some(press(code, modifiers))
+}
+
+fn numbered_key(number: u32) -> Option<KeyCode> {
+    Some(match u8::try_from(number).ok()? {
+        1 | 7 => KeyCode::Home,
+        2 => KeyCode::Insert,
+        3 => KeyCode::Delete,
+        4 | 8 => KeyCode::End,
+        5 => KeyCode::PageUp,
+        6 => KeyCode::PageDown,
+        number @ 11..=15 => KeyCode::F(number - 10),
+        number @ 17..=21 => KeyCode::F(number - 11),
+        number @ 23..=24 => KeyCode::F(number - 12),
+        _ => return None,
+    })
+}
+
+fn character(character: char, modifiers: u32) -> Option<Gesture> {
+    let code = match character {
+        '\r' => KeyCode::Enter,
+        '\t' if modifiers & SHIFT != 0 => KeyCode::BackTab,
+        '\t' => KeyCode::Tab,
+        '\x1b' => KeyCode::Esc,
+        '\x7f' => KeyCode::Backspace,
+        '\0'..' ' => return Some(press(KeyCode::Char(typed_with_control(character as u8)?), modifiers | CONTROL)),
+        _ => KeyCode::Char(character),
+    };
+    Some(press(code, modifiers))
+}
+
+fn typed_with_control(code: u8) -> Option<char> {
+    match code {
+        0 => Some(' '),
+        1..=26 => Some(char::from(b'a' + code - 1)),
+        28..=31 => Some(char::from(b'4' + code - 28)),
+        _ => None,
+    }
+}
+
+fn press(code: KeyCode, modifiers: u32) -> Gesture {
+    let key = Key { code, control: modifiers & CONTROL != 0 };
+    if modifiers & (ALT | META) == 0 { Input::Key(key).into() } else { Gesture::Alt(key) }
+}
