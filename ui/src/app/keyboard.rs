@@ -34,8 +34,8 @@ impl App {
 
     pub(super) fn handle_key(&mut self, key: Key) -> Option<RunCommand> {
         let mode = self.input_mode();
-        if key == CONTROL_C && mode.takes_text() {
-            return self.leave_text(mode);
+        if key == CONTROL_C && (mode.takes_text() || mode == InputMode::PopUp) {
+            return self.leave_field();
         }
 
         if !self.is_text(key)
@@ -56,8 +56,8 @@ impl App {
     }
 
     /// Also leaves a text on the stage behind this one, so that the next Ctrl-C quits.
-    fn leave_text(&mut self, mode: InputMode) -> Option<RunCommand> {
-        let command = self.act(if mode == InputMode::Form { Action::Cancel } else { Action::CancelInput });
+    fn leave_field(&mut self) -> Option<RunCommand> {
+        let command = self.act(if self.popup.is_some() { Action::Cancel } else { Action::CancelInput });
         self.stage.stop_typing();
         command
     }

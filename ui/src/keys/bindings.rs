@@ -534,6 +534,7 @@ static TABLE: &[KeyBinding] = &[
     hint(Action::Confirm, "apply", &[key(KeyCode::Enter)])
         .scope(PopUp)
         .help("Goes to the next empty field, or applies the pop-up"),
-    hint(Action::Cancel, "cancel", &[key(KeyCode::Esc), ch('q')]).scope(PopUp).help("Closes the pop-up without a change"),
-    bind(Action::Quit, "quit", &[ctrl('c')]).scope(Number).help("Ends the run"),
+    hint(Action::Cancel, "cancel", &[key(KeyCode::Esc), ch('q')])
+        .scope(PopUp)
+        .help("Closes the pop-up without a change. So does Ctrl-C"),
 ];

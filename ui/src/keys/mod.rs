@@ -384,7 +384,7 @@ pub(crate) fn view_names(views: &[ViewId]) -> String {
 #[derive(Clone, Debug)]
 pub struct KeyMap(Vec<KeyBinding>);
 
-/// It leaves a text field, and quits everywhere else.
+/// It leaves a text field or a pop-up, and quits everywhere else.
 pub(crate) const CONTROL_C: Key = Key { code: KeyCode::Char('c'), control: true };
 
 impl Default for KeyMap {

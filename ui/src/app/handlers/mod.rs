@@ -53,7 +53,7 @@ impl Handler {
     pub(super) fn of(action: Action, mode: InputMode) -> Self {
         let usual = Self::usual(action);
         match mode {
-            InputMode::PopUp | InputMode::Form if action != Action::Quit => Self::PopUp,
+            InputMode::PopUp | InputMode::Form => Self::PopUp,
             InputMode::Help if help::takes(action) || usual == Self::Rows => Self::Help,
             _ => usual,
         }
@@ -110,10 +110,10 @@ mod tests {
     }
 
     #[test]
-    fn form_takes_the_keys_for_text_but_not_the_one_that_quits() {
-        let actions = [Action::DeleteWord, Action::Quit];
-        assert_eq!(handlers(InputMode::Command, actions), [Handler::Typing, Handler::Run]);
-        assert_eq!(handlers(InputMode::Form, actions), [Handler::PopUp, Handler::Run]);
+    fn form_takes_the_keys_for_text() {
+        let actions = [Action::DeleteWord];
+        assert_eq!(handlers(InputMode::Command, actions), [Handler::Typing]);
+        assert_eq!(handlers(InputMode::Form, actions), [Handler::PopUp]);
     }
 
     #[test]

@@ -635,6 +635,7 @@ fn popup_receives_all_keys() {
     assert_eq!(press(&mut app, "P8x"), None, "letters have no effect");
     assert_eq!(app.ui.view(), ViewId::Cluster);
     let control_c = Key { code: KeyCode::Char('c'), control: true };
+    assert_eq!(app.respond(&Input::Key(control_c).into()), None);
     assert_eq!(app.respond(&Input::Key(control_c).into()), Some(UserCommand::Quit.into()));
 }
 
