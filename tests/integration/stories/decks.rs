@@ -46,8 +46,9 @@ fn check_deck(mut presenter: Presenter, subject: &[&str]) -> Vec<Slide> {
         truth::check_slide(&presenter);
         assert!(!presenter.is_off_script(), "{title} leaves its script after {:?}", slides.last());
         assert!(presenter.app.is_at_answer() || real_time(&presenter) <= TWO_MINUTES, "{title} takes too long");
+        let way_out = if presenter.app.hashed_text().is_some() { "Esc stop typing" } else { "quit" };
         for size in [(60, 15), (60, 44), (80, 19), (99, 30), (400, 120)] {
-            assert!(presenter.screen(size).contains("quit"), "{title} at {size:?}");
+            assert!(presenter.screen(size).contains(way_out), "{title} at {size:?}");
         }
 
         let note = presenter.note();
