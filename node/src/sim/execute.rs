@@ -1,15 +1,14 @@
 //! Executes the outputs of nodes.
 
+use super::disk::DiskRequest;
 use super::host::{Context, Host};
 use super::link::Payload;
 use super::queue::SimEvent;
 use crate::proto::{
     CloseReason, ConnectionId, DisconnectReason, Event, Input, MessageStep, NodeEvent, OutboxFull, Output, shortened,
 };
-use crate::store::{Batch, StoreError};
 use crate::wire::{append, compress, encoded_len};
 use std::hash::Hasher;
-use std::path::PathBuf;
 use std::sync::Arc;
 
 impl Host {
@@ -22,6 +21,7 @@ impl Host {
                 self.execute(output, cx);
             }
             if stopped {
+                self.flush_disk();
                 // Its connections are closed already.
                 self.stop();
                 cx.worker.answers.clear();
@@ -93,18 +93,13 @@ impl Host {
                 Input::TransactionsChecked { request, results: cx.worker.check(cx.world.genesis.spec.chain, transactions) }
             }
             Output::Mine(job) => return cx.worker.answers.extend(self.mine(job, cx.now)),
-            Output::Store(batch) => return cx.worker.answers.extend(self.commit(batch)),
-            Output::Confirm(number) => {
-                return cx.worker.answers.extend(self.unstored.is_empty().then_some(Input::Confirmed(number)));
-            }
+            Output::Store(batch) => return self.use_disk(DiskRequest::Store(batch), cx),
+            Output::Confirm(number) => return self.use_disk(DiskRequest::Confirm(number), cx),
             Output::SaveAddresses(addresses) => {
                 let result = self.check_disk().map(|()| self.addresses = Some(addresses));
                 Input::AddressesSaved(result.map_err(|error| error.to_string()))
             }
-            Output::Load { request, ids } => {
-                let blocks = ids.into_iter().map(|id| (id, self.store.block(&id).ok().flatten())).collect();
-                Input::Loaded { request, blocks }
-            }
+            Output::Load { request, ids } => return self.use_disk(DiskRequest::Load(request, ids), cx),
             Output::Event(event) => {
                 if let Some(submission) = event.submission() {
                     cx.worker.submission = Some(submission);
@@ -116,18 +111,6 @@ impl Host {
             }
         };
         cx.worker.answers.push_back(answer);
-    }
-
-    fn commit(&mut self, batch: Batch) -> Option<Input> {
-        let disk = self.check_disk();
-        self.unstored.push(batch);
-        let result = self.unstored.commit(|batch| disk.and_then(|()| self.store.commit(batch)))?;
-        Some(result.map_or_else(|error| Input::StoreFailed(error.to_string()), Input::Stored))
-    }
-
-    fn check_disk(&self) -> Result<(), StoreError> {
-        let path = || PathBuf::from(format!("n{}", self.index));
-        if self.disk_full { Err(StoreError::Full { path: path() }) } else { Ok(()) }
     }
 
     fn report(&mut self, event: Event, cx: &mut Context<'_>) {

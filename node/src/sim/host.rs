@@ -2,6 +2,7 @@
 
 use super::connections::ConnectionEnd;
 use super::dials::Dial;
+use super::disk::Disk;
 use super::downlink::Downlink;
 use super::mailbox::Mailbox;
 use super::miner::Miner;
@@ -14,7 +15,7 @@ use crate::proto::{
     Bandwidth, BehaviorWrapper, Command, Config, ConnectionId, Counters, Input, NodeBehavior, Pacer, State, Time,
 };
 use crate::small_map::SmallMap;
-use crate::store::{SavedAddresses, Store, StoreError, WriteQueue};
+use crate::store::{SavedAddresses, Store, StoreError};
 use crate::util::{FixedHasher, derived_seed};
 use std::hash::Hash;
 use std::sync::Arc;
@@ -33,8 +34,7 @@ pub(super) struct Host {
     /// Wraps the node to make it misbehave.
     pub(super) wrap: Option<BehaviorWrapper>,
     pub(super) store: Box<dyn Store>,
-    /// What the store has refused.
-    pub(super) unstored: WriteQueue,
+    pub(super) disk: Disk,
     /// The saved address book, which survives restarts.
     pub(super) addresses: Option<Box<SavedAddresses>>,
     /// Boxed like other large fields that are rarely used, so that the others share few cache lines.
@@ -63,8 +63,6 @@ pub(super) struct Host {
     block_due: Time,
     /// The ledger of a node that has stopped, if the store has all of it.
     stored_ledger: Option<Box<Ledger>>,
-    /// Whether writes to the store fail.
-    pub(super) disk_full: bool,
     paused_since: Option<Time>,
     /// Inputs that wait while it is paused, in order.
     backlog: Vec<Input>,
@@ -84,7 +82,7 @@ impl Host {
             node: None,
             wrap: None,
             store,
-            unstored: WriteQueue::default(),
+            disk: Disk::default(),
             addresses: None,
             keys: Box::new(keys),
             starts: 0,
@@ -103,7 +101,6 @@ impl Host {
             miner: Box::new(Miner::new(seed, index)),
             block_due: Time::MAX,
             stored_ledger: None,
-            disk_full: false,
             paused_since: None,
             backlog: Vec::new(),
             capture_scope: None,
@@ -160,7 +157,7 @@ impl Host {
     pub(super) fn stop(&mut self) {
         let state = self.node.take().and_then(NodeBehavior::into_state);
         self.stored_ledger = state.and_then(State::into_stored_ledger).map(Box::new);
-        self.unstored = WriteQueue::default();
+        self.disk.discard_requests();
         self.miner.stop();
         self.block_due = Time::MAX;
         self.paused_since = None;
@@ -233,10 +230,17 @@ impl Host {
             SimEvent::Deliver { connection, payload } => self.on_arrival(connection, payload, cx),
             SimEvent::DownlinkFree => self.on_downlink_free(cx),
             SimEvent::LinkFree(connection) => return self.on_link_free(connection, cx),
+            SimEvent::DiskReady => return self.on_disk_ready(cx),
             SimEvent::Validated(verdict) => Some(Input::Validated(verdict)),
         };
         if let Some(input) = input {
             self.handle(input, cx);
+        }
+    }
+
+    fn on_disk_ready(&mut self, cx: &mut Context<'_>) {
+        for answer in self.flush_disk() {
+            self.handle(answer, cx);
         }
     }
 
@@ -266,7 +270,7 @@ impl Host {
         cx.worker.submission = None;
         self.handle(Input::Command(command), cx);
         let (id, result) = cx.worker.submission.take()?;
-        Some(super::Submission { id, result, is_stored: self.unstored.is_empty() })
+        Some(super::Submission { id, result, is_stored: self.disk.unstored.is_empty() })
     }
 
     /// Reports counters, unless the node is paused.

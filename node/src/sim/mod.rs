@@ -1,7 +1,7 @@
 //! The simulation driver: runs many nodes in virtual time. The same seed always gives the same trace, on any number of threads.
 //!
 //! The nodes are the same [`State`]s that `net` runs over TCP. Work that a real node does outside its state machine (validation,
-//! signatures, disk) takes no virtual time, unless a time for validation is set, and its results are shared by the nodes of a thread.
+//! signatures, disk) takes no virtual time, unless a time is set for it, and its results are shared by the nodes of a thread.
 //!
 //! It is a conservative parallel discrete-event simulation, whose lookahead is the latency of the links.
 //! Each node has its own event queue, ordered by time. Nodes have an effect on each other only through messages, which take at
@@ -12,7 +12,7 @@
 //! |---|---|
 //! | `windows`, `agenda` | runs the nodes, on one thread or several; whose event is next |
 //! | `mailbox` | events between the threads |
-//! | `host`, `miner`, `queue` | one machine: node, store, miner, and their events |
+//! | `host`, `disk`, `miner`, `queue` | one machine: node, disk, miner, and their events |
 //! | `execute` | executes the outputs of a node |
 //! | `dials`, `router` | how connections begin, and routers that prevent it |
 //! | `connections`, `link`, `downlink` | connections, and how messages travel over them |
@@ -22,6 +22,7 @@
 mod agenda;
 mod connections;
 mod dials;
+mod disk;
 mod downlink;
 mod execute;
 mod host;
@@ -264,8 +265,15 @@ impl Simulation {
     /// Makes all writes to a node's store fail, or succeed again.
     pub fn set_disk_full(&mut self, index: usize, full: bool) {
         if let Some(host) = self.hosts.get_mut(index) {
-            host.disk_full = full;
+            host.disk.is_full = full;
             host.trace(self.now, "disk", full);
+        }
+    }
+
+    /// Sets how long reads and writes wait for a node's disk. A node that is killed loses the writes that still wait.
+    pub fn set_disk_latency(&mut self, index: usize, latency: Duration) {
+        if let Some(host) = self.hosts.get_mut(index) {
+            host.disk.latency = latency;
         }
     }
 

@@ -34,6 +34,8 @@ pub(super) enum SimEvent {
     LinkFree(ConnectionId),
     /// The next chunk has come through the line on which the node receives.
     DownlinkFree,
+    /// A slow disk gets to the requests that wait for it.
+    DiskReady,
     /// A block is validated.
     Validated(Arc<Verdict>),
 }

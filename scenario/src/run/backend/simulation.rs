@@ -62,6 +62,13 @@ impl SimulationBackend {
     pub fn simulation(&self) -> &Simulation {
         &self.simulation
     }
+
+    /// Lets a test change the simulation in ways that a preset can't.
+    #[cfg(feature = "testing")]
+    #[doc(hidden)]
+    pub fn simulation_mut(&mut self) -> &mut Simulation {
+        &mut self.simulation
+    }
 }
 
 impl Backend for SimulationBackend {
