@@ -5,6 +5,7 @@ use super::scenario::{GRACE, Scenario};
 use rumormill_node::chain::{Hash256, NodeId};
 use rumormill_node::proto::{Command, DisconnectReason, Event, EventSink, NodeEvent, State};
 use rumormill_node::sim::Simulation;
+use rumormill_node::store::SharedStore;
 use rumormill_scenario::run::{FaultScheduler, NodeAction};
 use rumormill_scenario::{Backend, NodeFactory, Plan, SimulationBackend, node_keys};
 use std::collections::{BTreeMap, BTreeSet};
@@ -188,7 +189,7 @@ fn lowest_height(simulation: &Simulation, honest: &[u32]) -> u64 {
     heights.min().unwrap_or(0)
 }
 
-fn describe_tips(simulation: &Simulation, honest: &[u32]) -> String {
+pub(super) fn describe_tips(simulation: &Simulation, honest: &[u32]) -> String {
     let tips = honest.iter().map(|index| match simulation.node(*index as usize) {
         Some(node) => {
             let (tip, headers) = (node.ledger().tip(), node.ledger().best_header().height);
@@ -214,9 +215,13 @@ impl Player {
         if scenario.has_finality {
             factory.protocols = finality::protocols(scenario);
         }
-        let mut backend = SimulationBackend::new(&factory);
+        Self::of(&factory, events)
+    }
+
+    pub(super) fn of(factory: &NodeFactory, events: EventSink) -> Self {
+        let mut backend = SimulationBackend::new(factory);
         backend.set_events(events);
-        let mut player = Self { backend, faults: FaultScheduler::new(&Plan::new(&preset)) };
+        let mut player = Self { backend, faults: FaultScheduler::new(&Plan::new(&factory.preset)) };
         player.faults.start();
         player.apply_actions();
         player
@@ -224,6 +229,18 @@ impl Player {
 
     pub(super) fn simulation(&self) -> &Simulation {
         self.backend.simulation()
+    }
+
+    pub(super) fn simulation_mut(&mut self) -> &mut Simulation {
+        self.backend.simulation_mut()
+    }
+
+    pub(super) fn store(&self, node: u32) -> &SharedStore {
+        &self.backend.stores()[node as usize]
+    }
+
+    pub(super) fn stop_traffic(&mut self) {
+        self.faults.begin_grace_period();
     }
 
     /// Runs until this time since the start.

@@ -117,7 +117,7 @@ fn attack(rng: &mut ChaCha8Rng) -> AttackKind {
     }
 }
 
-fn timeline(rng: &mut ChaCha8Rng, nodes: u32, duration: Duration) -> Vec<TimelineEntry> {
+pub(super) fn timeline(rng: &mut ChaCha8Rng, nodes: u32, duration: Duration) -> Vec<TimelineEntry> {
     let mut entries: Vec<_> = (0..rng.random_range(0..=MAX_FAULTS))
         .map(|_| {
             let length = rng.random_range(FAULT_MILLIS) * MS;

@@ -1,6 +1,6 @@
 //! Random scenarios in the simulation. Whatever happens, the honest nodes must agree in the end, keep a valid ledger, and
 //! penalize only adversaries. `payments` plays them with users who pay, `finality` with final blocks, and `oracle` with users who look
-//! at the dashboard.
+//! at the dashboard. `healing` makes them harsher, and demands more afterwards.
 //!
 //! A seed that fails is shrunk and printed as a preset. To test more seeds:
 //! `SCENARIOS=1000 cargo test --release --test integration fuzz -- --ignored`
@@ -8,6 +8,7 @@
 mod check;
 mod finality;
 mod generate;
+mod healing;
 mod oracle;
 mod payments;
 mod scenario;

@@ -1,0 +1,52 @@
+//! Once its faults end, a network heals.
+//!
+//! These scenarios are harsher than the others, and cross the nodes' limits. After their faults, the traffic stops and a connected *core*
+//! of the nodes works again. All others stay broken, so that no lucky restart repairs anything. The core then has to keep the
+//! `promises` within [`Trial::healing_time`].
+//!
+//! To repeat one seed: `SEEDS=7..8 cargo test --test integration by_hand_many_networks_heal -- --ignored --nocapture`
+
+mod promises;
+mod run;
+mod trial;
+
+use std::ops::Range;
+use trial::Trial;
+
+fn check_seeds(seeds: impl IntoIterator<Item = u64>) {
+    let mut failures = Vec::new();
+    for seed in seeds {
+        let trial = Trial::draw(seed);
+        match run::play(&trial) {
+            Ok(time) => println!("seed {seed} heals in {} s with {:?} timing", time.as_secs(), trial.profile),
+            Err(broken) => {
+                println!("seed {seed} fails: {broken}\n{trial}");
+                failures.push(seed);
+            }
+        }
+    }
+    assert!(failures.is_empty(), "these seeds don't heal: {failures:?}");
+}
+
+fn seeds_from_environment() -> Option<Range<u64>> {
+    let seeds = std::env::var("SEEDS").ok()?;
+    let (first, end) = seeds.split_once("..").expect("SEEDS is a range, such as 0..10");
+    Some(first.parse().unwrap()..end.parse().unwrap())
+}
+
+#[test]
+fn networks_heal() {
+    check_seeds(0..6);
+}
+
+#[test]
+#[ignore = "slow: .ci/run runs it"]
+fn more_networks_heal() {
+    check_seeds(6..80);
+}
+
+#[test]
+#[ignore = "takes minutes: run it manually"]
+fn by_hand_many_networks_heal() {
+    check_seeds(seeds_from_environment().unwrap_or(0..1_000));
+}

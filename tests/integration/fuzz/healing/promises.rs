@@ -1,0 +1,94 @@
+//! What must hold for the core of a network that has healed.
+
+use crate::fuzz::check::{Player, describe_tips};
+use rumormill_node::chain::Transfer;
+use rumormill_node::proto::State;
+use rumormill_node::store::Store;
+use std::collections::BTreeSet;
+
+#[derive(Debug, thiserror::Error)]
+pub(super) enum Broken {
+    #[error("not all have the best chain: {0}")]
+    Chain(String),
+    #[error("the core is still split: {0}")]
+    Split(String),
+    #[error("a valid payment of n{node} isn't mined: {transfer:?}")]
+    Payment { node: u32, transfer: Transfer },
+    #[error("the store of n{node} lacks block {height}")]
+    Store { node: u32, height: u64 },
+    #[error("n{node} has banned or dropped an honest peer: {reason}")]
+    Ban { node: u32, reason: String },
+    #[error("n{node} exceeds a limit: {limit}")]
+    Limit { node: u32, limit: String },
+}
+
+pub(super) struct Promises {
+    core: Vec<u32>,
+    /// The work of the best chain in the core when the faults ended.
+    work: u128,
+    /// Each with the node that answers for it.
+    payments: Vec<(u32, Transfer)>,
+}
+
+impl Promises {
+    /// Besides the payments that users were promised, the core answers for all that it has in a mempool now.
+    pub(super) fn new(player: &Player, core: Vec<u32>, mut payments: Vec<(u32, Transfer)>) -> Self {
+        let mut work = 0;
+        for &node in &core {
+            let state = state_of(player, node);
+            work = work.max(state.ledger().tip().work);
+            payments.extend(state.mempool().transactions().map(|transaction| (node, transaction.transfer)));
+        }
+        Self { core, work, payments }
+    }
+
+    pub(super) fn check_chain(&self, player: &Player) -> Result<(), Broken> {
+        if self.core.iter().any(|node| state_of(player, *node).ledger().tip().work < self.work) {
+            return Err(Broken::Chain(describe_tips(player.simulation(), &self.core)));
+        }
+        Ok(())
+    }
+
+    pub(super) fn check_all(&self, player: &Player) -> Result<(), Broken> {
+        self.check_chain(player)?;
+        self.check_agreement(player)?;
+        self.check_payments(player)?;
+        self.check_stores(player)
+    }
+
+    fn check_agreement(&self, player: &Player) -> Result<(), Broken> {
+        let tips: BTreeSet<_> = self.core.iter().map(|node| state_of(player, *node).ledger().tip().id).collect();
+        if tips.len() > 1 {
+            return Err(Broken::Split(describe_tips(player.simulation(), &self.core)));
+        }
+        Ok(())
+    }
+
+    /// A payment with a lower nonce is mined or replaced, and one with a higher nonce isn't valid.
+    fn check_payments(&self, player: &Player) -> Result<(), Broken> {
+        let accounts = state_of(player, self.core[0]).ledger().state();
+        for &(node, transfer) in &self.payments {
+            let payer = accounts.get(&transfer.from).unwrap_or_default();
+            if payer.nonce == transfer.nonce && payer.balance >= transfer.cost().unwrap() {
+                return Err(Broken::Payment { node, transfer });
+            }
+        }
+        Ok(())
+    }
+
+    fn check_stores(&self, player: &Player) -> Result<(), Broken> {
+        for &node in &self.core {
+            let ledger = state_of(player, node).ledger();
+            for height in 1..=ledger.tip().height {
+                if player.store(node).block(&ledger.at_height(height).unwrap()).unwrap().is_none() {
+                    return Err(Broken::Store { node, height });
+                }
+            }
+        }
+        Ok(())
+    }
+}
+
+pub(super) fn state_of(player: &Player, node: u32) -> &State {
+    player.simulation().node(node as usize).expect("the core runs")
+}

@@ -1,0 +1,166 @@
+//! Plays the faults of a trial while users pay, and then waits for its core to heal.
+
+use super::promises::{Broken, Promises, state_of};
+use super::trial::Trial;
+use crate::fuzz::check::Player;
+use rand::rngs::ChaCha8Rng;
+use rand::{RngExt, SeedableRng};
+use rumormill_node::chain::limits::BODIES_AT_START;
+use rumormill_node::chain::{NodeId, Transfer, TxId};
+use rumormill_node::proto::{Command, DisconnectReason, Event, NodeEvent};
+use rumormill_node::store::Store;
+use rumormill_scenario::NodeFactory;
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+use std::sync::mpsc::{Receiver, channel};
+use std::time::Duration;
+
+const STEP: Duration = Duration::from_secs(1);
+
+/// Users pay, and all promises are checked, once in this many steps.
+const STEPS_PER_ROUND: u32 = 5;
+
+/// Returns how long the core took to heal.
+pub(super) fn play(trial: &Trial) -> Result<Duration, Broken> {
+    let mut run = Run::new(trial);
+    while run.now < trial.duration {
+        run.pay();
+        run.advance()?;
+        run.note_acknowledged();
+    }
+
+    run.player.stop_traffic();
+    let promises = Promises::new(&run.player, trial.core.clone().collect(), run.acknowledged.values().copied().collect());
+    if trial.pauses_mining {
+        let miners: Vec<_> = trial.core.clone().map(|node| (node, state_of(&run.player, node).mining())).collect();
+        for (node, _) in &miners {
+            run.player.command(*node, Command::Mine(None));
+        }
+        run.wait_for(|player| promises.check_chain(player))?;
+        for (node, mining) in miners {
+            run.player.command(node, Command::Mine(mining));
+        }
+    }
+    run.wait_for(|player| promises.check_all(player))?;
+    Ok(run.now - trial.duration)
+}
+
+struct Run<'a> {
+    trial: &'a Trial,
+    player: Player,
+    events: Receiver<NodeEvent>,
+    ids: Arc<[NodeId]>,
+    rng: ChaCha8Rng,
+    now: Duration,
+    acknowledged: BTreeMap<TxId, (u32, Transfer)>,
+}
+
+impl<'a> Run<'a> {
+    fn new(trial: &'a Trial) -> Self {
+        let mut factory = NodeFactory::new(&trial.preset, None);
+        let quirks = trial.quirks.clone();
+        factory.adjust(move |node, plan| quirks[node as usize].configure(&mut plan.config));
+
+        let (sender, events) = channel();
+        let mut player = Player::of(&factory, Arc::new(move |event| sender.send(event).unwrap()));
+        let simulation = player.simulation_mut();
+        simulation.set_threads(1);
+        simulation.set_event_filter(Arc::new(|event| {
+            matches!(event.event, Event::Banned { .. } | Event::Disconnected { .. } | Event::Reorg { .. })
+        }));
+        for (node, quirks) in trial.quirks.iter().enumerate() {
+            simulation.set_disk_latency(node, quirks.disk_latency);
+        }
+
+        let rng = ChaCha8Rng::seed_from_u64(trial.preset.seed);
+        Self { trial, player, events, ids: factory.ids, rng, now: Duration::ZERO, acknowledged: BTreeMap::new() }
+    }
+
+    /// A user pays a little. Now and then, a node spends nearly all that it has instead, which depends on its latest blocks.
+    fn pay(&mut self) {
+        let node = self.rng.random_range(self.trial.core.clone());
+        let to = self.ids[self.rng.random_range(0..self.ids.len())].account();
+        let Some(state) = self.player.simulation().node(node as usize) else { return };
+        let balance = state.ledger().state().get(&state.id().account()).unwrap_or_default().balance;
+
+        let command = if self.rng.random_ratio(1, 20) {
+            Command::SampleTransfer { to, amount: balance - balance / 20, fee: 1 }
+        } else {
+            Command::Transfer { to, amount: 1, fee: 1 }
+        };
+        self.player.command(node, command);
+    }
+
+    /// A node acknowledges a user's payment once it's stored.
+    fn note_acknowledged(&mut self) {
+        for node in self.trial.core.clone() {
+            let Some(stored) = self.player.store(node).clone().load_without_headers().unwrap() else { continue };
+            for (id, payment) in stored.payments.payments.iter().filter(|(_, payment)| payment.is_kept) {
+                self.acknowledged.insert(*id, (node, payment.transaction.transfer));
+            }
+        }
+    }
+
+    fn wait_for(&mut self, check: impl Fn(&Player) -> Result<(), Broken>) -> Result<(), Broken> {
+        loop {
+            self.advance()?;
+            let result = check(&self.player);
+            if result.is_ok() || self.now >= self.trial.duration + self.trial.healing_time() {
+                return result;
+            }
+        }
+    }
+
+    /// Runs for one round.
+    fn advance(&mut self) -> Result<(), Broken> {
+        for _ in 0..STEPS_PER_ROUND {
+            self.update_deafness();
+            self.now += STEP;
+            self.player.run_until(self.now);
+            while let Ok(event) = self.events.try_recv() {
+                self.on_event(event)?;
+            }
+        }
+
+        for node in self.trial.core.clone() {
+            if let Some(limit) = self.player.simulation().node(node as usize).and_then(|state| state.exceeded_limit()) {
+                return Err(Broken::Limit { node, limit });
+            }
+        }
+        Ok(())
+    }
+
+    fn update_deafness(&mut self) {
+        for (node, quirks) in (0..).zip(&self.trial.quirks) {
+            if self.now == self.trial.duration {
+                self.player.command(node, Command::Ignore(BTreeSet::new()));
+            } else if self.now + quirks.deafness == self.trial.duration {
+                self.player.command(node, Command::Ignore(self.ids.iter().copied().collect()));
+            }
+        }
+    }
+
+    fn on_event(&mut self, NodeEvent { node, event, .. }: NodeEvent) -> Result<(), Broken> {
+        match event {
+            Event::Banned { reason, .. } => Err(Broken::Ban { node, reason: reason.to_string() }),
+            Event::Disconnected { reason: reason @ DisconnectReason::LowReputation(_), .. } => {
+                Err(Broken::Ban { node, reason: reason.to_string() })
+            }
+            Event::Reorg { depth, .. } if depth > BODIES_AT_START => {
+                self.on_deep_reorg(node);
+                Ok(())
+            }
+            _ => Ok(()),
+        }
+    }
+
+    fn on_deep_reorg(&mut self, node: u32) {
+        let index = node as usize;
+        let simulation = self.player.simulation_mut();
+        if self.trial.quirks[index].stops_after_reorg && self.now < self.trial.duration && simulation.node(index).is_some() {
+            simulation.command(index, Command::Shutdown);
+            simulation.run_for(Duration::from_millis(1));
+            simulation.restart(index).unwrap();
+        }
+    }
+}

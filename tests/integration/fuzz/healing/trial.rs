@@ -1,0 +1,195 @@
+//! Draws a network, its hardships and its core from a seed.
+
+use crate::fuzz::generate::{edges, generate, timeline};
+use crate::fuzz::scenario::{BLOCK_TIME, Scenario};
+use rand::rngs::ChaCha8Rng;
+use rand::seq::IndexedRandom;
+use rand::{RngExt, SeedableRng};
+use rumormill_node::proto::{Config, SyncMode};
+use rumormill_scenario::preset::{Fault, NetworkProfile, TimedFault, TimelineEntry};
+use rumormill_scenario::{Preset, Selection};
+use std::fmt;
+use std::ops::Range;
+use std::time::Duration;
+
+const SECOND: Duration = Duration::from_secs(1);
+const MINUTE: Duration = Duration::from_secs(60);
+
+/// Faults begin after this time, so that the nodes have met.
+const WARM_UP: Duration = MINUTE;
+
+/// Time after the long outage in which nodes can still stop, while they catch up.
+const AFTERMATH: Duration = Duration::from_secs(30);
+
+/// Public timing needs longer faults to have any effect, so everything happens this many times slower.
+const PUBLIC_PACE: u32 = 5;
+
+/// More would take too long to sign.
+const MOST_PAYMENTS: f64 = 3_000.0;
+
+pub(super) struct Trial {
+    pub preset: Preset,
+    pub profile: NetworkProfile,
+    /// When the last fault of the core has ended.
+    pub duration: Duration,
+    pub core: Range<u32>,
+    /// By node.
+    pub quirks: Vec<Quirks>,
+    /// Whether the core has to agree on the best chain before anybody mines on it.
+    pub pauses_mining: bool,
+}
+
+/// What a preset can't say about a node.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Quirks {
+    pub disk_latency: Duration,
+    /// It misses all announcements for this long before the faults end.
+    pub deafness: Duration,
+    pub stops_after_reorg: bool,
+    uses_snapshot: bool,
+    has_tiny_limits: bool,
+}
+
+impl Quirks {
+    fn draw(rng: &mut ChaCha8Rng) -> Self {
+        Self {
+            disk_latency: Duration::from_millis(pick(rng, &[0, 50, 400, 2_000])),
+            deafness: pick(rng, &[0, 0, 0, 0, 20]) * SECOND,
+            stops_after_reorg: rng.random(),
+            uses_snapshot: rng.random(),
+            has_tiny_limits: rng.random_ratio(1, 4),
+        }
+    }
+
+    pub(super) fn configure(self, config: &mut Config) {
+        if self.uses_snapshot {
+            config.sync.mode = SyncMode::Snapshot;
+        }
+        if self.has_tiny_limits {
+            config.sync.initial_download = 3;
+            config.sync.parallel_downloads = 4;
+            config.relay.fan_out = 1;
+            config.limits.addresses = 20;
+            config.limits.message_burst = 20;
+            config.limits.seen_time = 10 * SECOND;
+        }
+    }
+}
+
+impl Trial {
+    pub(super) fn draw(seed: u64) -> Self {
+        let rng = &mut ChaCha8Rng::seed_from_u64(seed ^ u64::from_le_bytes(*b"healings"));
+        let seeks_peers = rng.random_ratio(2, 5);
+        let nodes = if seeks_peers { rng.random_range(7..=16) } else { rng.random_range(4..=8) };
+        let loses_bootstrap = seeks_peers && rng.random();
+        let core = u32::from(loses_bootstrap)..nodes - rng.random_range(0..=2);
+
+        let outage = pick(rng, &[10, 30, 120, 240, 480]) * SECOND;
+        let mut scenario = Scenario {
+            nodes,
+            miners: draw_miners(rng, &core),
+            edges: if loses_bootstrap { (1..nodes).map(|node| (0, node)).collect() } else { edges(rng, core.end, nodes) },
+            timeline: draw_faults(rng, nodes, &core, outage),
+            adversaries: Vec::new(),
+            duration: WARM_UP + outage + AFTERMATH,
+            ..generate(seed)
+        };
+        if !loses_bootstrap && rng.random() {
+            let late = Fault::Leave(Selection::of_nodes([core.end - 1]));
+            scenario.timeline.insert(0, entry(Duration::ZERO, late, Some(WARM_UP + outage)));
+        }
+
+        let mut preset = scenario.to_preset();
+        preset.chain.blocks = pick(rng, &[0, 0, 200, 500]);
+        preset.chain.nodes = Selection::of_nodes([core.start]);
+        preset.chain.max_transactions = pick(rng, &[100, 10_000]);
+        preset.traffic.transactions_per_second =
+            MOST_PAYMENTS * pick(rng, &[0.0, 0.1, 0.3, 1.0]) / scenario.duration.as_secs_f64();
+        if seeks_peers {
+            preset.nodes.settings.peer_exchange = Some(true);
+            preset.nodes.settings.kademlia = Some(rng.random());
+            preset.nodes.settings.max_outbound = Some(pick(rng, &[2, 3, 8]));
+        }
+
+        let mut trial = Self {
+            preset,
+            profile: NetworkProfile::Lab,
+            duration: scenario.duration,
+            core,
+            quirks: (0..nodes).map(|_| Quirks::draw(rng)).collect(),
+            pauses_mining: rng.random(),
+        };
+        if rng.random_ratio(1, 4) {
+            trial.use_public_timing();
+        }
+        trial
+    }
+
+    fn use_public_timing(&mut self) {
+        self.profile = NetworkProfile::Public;
+        self.duration *= PUBLIC_PACE;
+
+        let preset = &mut self.preset;
+        preset.nodes.settings.profile = Some(self.profile);
+        preset.nodes.mining.as_mut().unwrap().block_time = BLOCK_TIME * PUBLIC_PACE;
+        preset.duration = preset.duration.map(|duration| duration * PUBLIC_PACE);
+        preset.traffic.transactions_per_second /= f64::from(PUBLIC_PACE);
+        for entry in &mut preset.timeline {
+            entry.at *= PUBLIC_PACE;
+            entry.fault.duration = entry.fault.duration.map(|duration| duration * PUBLIC_PACE);
+        }
+    }
+
+    /// The time that `docs/internals/invariants.md` states.
+    pub(super) fn healing_time(&self) -> Duration {
+        match self.profile {
+            NetworkProfile::Lab => 10 * MINUTE,
+            NetworkProfile::Public => 120 * MINUTE,
+        }
+    }
+}
+
+impl fmt::Display for Trial {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        writeln!(f, "# The core is {:?} from {:?} on. Mining pauses: {}", self.core, self.duration, self.pauses_mining)?;
+        for (node, quirks) in self.quirks.iter().enumerate() {
+            writeln!(f, "# n{node}: {quirks:?}")?;
+        }
+        f.write_str(&self.preset.to_toml())
+    }
+}
+
+fn draw_miners(rng: &mut ChaCha8Rng, core: &Range<u32>) -> Vec<u32> {
+    if rng.random() { vec![rng.random_range(core.clone())] } else { core.clone().collect() }
+}
+
+/// One long partition, the short faults of any scenario, and an endless one for each node outside the core.
+fn draw_faults(rng: &mut ChaCha8Rng, nodes: u32, core: &Range<u32>, outage: Duration) -> Vec<TimelineEntry> {
+    let mut faults = timeline(rng, nodes, outage + AFTERMATH);
+    for fault in &mut faults {
+        fault.at += WARM_UP;
+    }
+
+    let side = Selection::of_nodes(0..pick(rng, &[core.start + 1, core.start.midpoint(core.end)]));
+    faults.push(entry(WARM_UP, Fault::Partition { groups: vec![side.clone()] }, Some(outage)));
+    if rng.random_ratio(1, 3) {
+        // The blocks that a reorg drops are then only on disk.
+        faults.push(entry(WARM_UP + outage - 5 * SECOND, Fault::Leave(side), Some(SECOND)));
+    }
+
+    for node in (0..nodes).filter(|node| !core.contains(node)) {
+        let node = Selection::of_nodes([node]);
+        let fault = pick(rng, &[Fault::Kill(node.clone()), Fault::Pause(node.clone()), Fault::Partition { groups: vec![node] }]);
+        faults.push(entry(WARM_UP + rng.random_range(Duration::ZERO..outage), fault, None));
+    }
+    faults.sort_by_key(|fault| fault.at);
+    faults
+}
+
+fn entry(at: Duration, kind: Fault, duration: Option<Duration>) -> TimelineEntry {
+    TimelineEntry { at, fault: TimedFault { kind, duration } }
+}
+
+fn pick<T: Clone>(rng: &mut ChaCha8Rng, choices: &[T]) -> T {
+    choices.choose(rng).unwrap().clone()
+}
