@@ -251,8 +251,22 @@ pub const SEEN_IDS: usize = 100_000;
 /// How long transactions stay in the inventory; at least half of it.
 pub const SEEN_TIME: Duration = Duration::from_secs(300);
 
-/// Limit of transactions requested from one peer. Further announcements are ignored, and requested from other peers.
+/// Limit of transactions requested from one peer. Further ones wait, unless another peer sends them first.
 pub const TRANSACTIONS_IN_FLIGHT: usize = 100;
+/// Announced transactions that wait for each peer: 160 kB. Polls bring back any beyond that.
+pub(super) const OFFERED_TRANSACTIONS: usize = 5_000;
+/// Rejected transactions whose reasons are looked at after each block. Older ones can be fetched again at once.
+pub(super) const REJECTIONS: usize = 2_000;
+/// A node polls one mempool in this many ping intervals, which adds little to the pings of all its peers.
+pub(super) const POLL_PINGS: u32 = 2;
+/// Bounds of that interval, however the pings are configured.
+pub(super) const POLL_INTERVAL: (Duration, Duration) = (Duration::from_secs(4), Duration::from_secs(240));
+/// Least time between two turns of the same peer.
+pub(super) const POLL_REPEAT: Duration = Duration::from_secs(30);
+/// Pause for each known id in the answer to a poll, so that polls that bring nothing take at most 500 bytes a second.
+pub(super) const POLL_PAUSE_PER_ID: Duration = Duration::from_millis(64);
+/// Blocks after which a peer is polled if its list was full. The first answers may be from before the block.
+pub(super) const BACKLOG_POLLS: u8 = 3;
 /// Time after which a transaction is requested from another peer.
 pub const TRANSACTION_REQUEST: Duration = Duration::from_secs(2);
 /// Limit of transactions whose signatures are being checked. Beyond it new ones are dropped without a penalty.

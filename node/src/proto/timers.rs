@@ -96,6 +96,8 @@ pub(super) enum Timer {
     OwnMessages,
     /// This peer should have pinged the node again.
     ExpectedPing(ConnectionId),
+    /// A peer may be due for a poll of its mempool.
+    Poll,
 }
 
 #[derive(Default)]

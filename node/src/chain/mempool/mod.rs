@@ -7,7 +7,8 @@ mod queue;
 
 use super::limits::{POOL_ACCOUNT_CHAIN, POOL_BYTES, POOL_EXPIRY_MS, POOL_TRANSACTIONS, REPLACEMENT_FEE_DIVISOR};
 use super::shared::{Identified, share};
-use super::{AccountId, PoolError, State, Transaction, Transfer, TxId};
+use super::{Account, AccountId, PoolError, State, Transaction, Transfer, TxId};
+use crate::util::RecentIds;
 use queue::{Indexes, Pending, Queue};
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BinaryHeap};
@@ -23,6 +24,9 @@ pub struct Mempool {
     /// Number of transactions added so far. Of two with the same fee, the first one is mined first.
     arrivals: u64,
     capacity: usize,
+    /// See [`Mempool::take_evicted`]. At most `capacity`.
+    evicted: Vec<TxId>,
+    expired: RecentIds,
 }
 
 impl Mempool {
@@ -32,7 +36,16 @@ impl Mempool {
     }
 
     pub(super) fn with_capacity(state: State, capacity: usize) -> Self {
-        Self { queues: BTreeMap::new(), by_id: BTreeMap::new(), indexes: Indexes::default(), state, arrivals: 0, capacity }
+        Self {
+            queues: BTreeMap::new(),
+            by_id: BTreeMap::new(),
+            indexes: Indexes::default(),
+            state,
+            arrivals: 0,
+            capacity,
+            evicted: Vec::new(),
+            expired: RecentIds::default(),
+        }
     }
 
     /// Adds a transaction whose signature was verified. `now` is Unix milliseconds.
@@ -49,7 +62,7 @@ impl Mempool {
         if self.by_id.contains_key(&id) {
             return Err(PoolError::Known);
         }
-        let account = self.state.get(&transfer.from).unwrap_or_default();
+        let account = self.account(&transfer.from);
         let queue = self.queues.get(&transfer.from);
         let (nonce, next) = (transfer.nonce, account.nonce);
         if nonce < next {
@@ -105,6 +118,21 @@ impl Mempool {
         self.by_id.contains_key(id)
     }
 
+    /// An account as it is after the tip.
+    pub(crate) fn account(&self, id: &AccountId) -> Account {
+        self.state.get(id).unwrap_or_default()
+    }
+
+    /// Whether the transaction is among the latest that have expired.
+    pub(crate) fn has_expired(&self, id: &TxId) -> bool {
+        self.expired.contains(&id.0)
+    }
+
+    /// The transactions that have left since the last call although nothing else has taken their nonces.
+    pub(crate) fn take_evicted(&mut self) -> Vec<TxId> {
+        std::mem::take(&mut self.evicted)
+    }
+
     /// All transactions, by account and nonce.
     pub fn transactions(&self) -> impl Iterator<Item = &Transaction> {
         self.entries().map(|(_, transaction)| transaction)
@@ -140,7 +168,7 @@ impl Mempool {
 
     /// The next free nonce of an account, considering its pending transactions.
     pub fn next_nonce(&self, from: &AccountId) -> u64 {
-        let nonce = self.state.get(from).unwrap_or_default().nonce;
+        let nonce = self.account(from).nonce;
         self.queues.get(from).map_or(nonce, |queue| queue.next_nonce(nonce))
     }
 
@@ -224,8 +252,9 @@ impl Mempool {
     pub fn expire(&mut self, now: u64) {
         let pending = self.queues.values().flat_map(|queue| &queue.transactions);
         let old = pending.filter(|pending| now.saturating_sub(pending.added) > POOL_EXPIRY_MS);
-        let old: Vec<_> = old.map(|pending| *pending.transfer()).collect();
-        for Transfer { from, nonce, .. } in old {
+        let old: Vec<_> = old.map(|pending| (pending.shared.id, *pending.transfer())).collect();
+        for (id, Transfer { from, nonce, .. }) in old {
+            self.expired.insert(&id.0);
             self.edit(from, |queue| queue.remove(nonce));
         }
     }
@@ -240,11 +269,15 @@ impl Mempool {
         self.indexes.remove(&id, queue);
         let removed = change(queue);
         self.indexes.insert(&id, queue);
-        if queue.transactions.is_empty() {
-            self.queues.remove(&id);
-        }
         for pending in removed {
             self.by_id.remove(&pending.shared.id);
+            let is_nonce_free = pending.nonce() >= queue.account.nonce && queue.get(pending.nonce()).is_none();
+            if is_nonce_free && self.evicted.len() < self.capacity {
+                self.evicted.push(pending.shared.id);
+            }
+        }
+        if queue.transactions.is_empty() {
+            self.queues.remove(&id);
         }
     }
 }

@@ -9,8 +9,8 @@ pub(crate) use header_states::{Credibility, HeaderFlow, Side};
 pub(crate) use refused_chain::RefusedChain;
 
 use super::limits::{
-    ANSWER_TIMEOUT, EXPECTED_BODY, GOSSIP_ADDRESSES, GOSSIP_KNOWN, KNOWN_BLOCKS_PER_PEER, REQUESTED_BYTES, REQUESTED_TIME,
-    SLOWEST_CONNECTION, THROUGHPUT_MEMORY, UNMEASURED_BYTES,
+    ANSWER_TIMEOUT, EXPECTED_BODY, GOSSIP_ADDRESSES, GOSSIP_KNOWN, KNOWN_BLOCKS_PER_PEER, OFFERED_TRANSACTIONS, REQUESTED_BYTES,
+    REQUESTED_TIME, SLOWEST_CONNECTION, THROUGHPUT_MEMORY, UNMEASURED_BYTES,
 };
 use super::{Time, config};
 use crate::chain::{BlockId, NodeId, TxId};
@@ -39,6 +39,29 @@ pub(crate) struct PeerRelay {
     pub(crate) requested: usize,
     /// Blocks that are being read from the store for the peer.
     pub(crate) loads: usize,
+    /// Announced transactions that wait for a request, the oldest first.
+    pub(crate) offered: VecDeque<TxId>,
+    /// After how many more blocks the peer is polled out of turn.
+    pub(crate) owed_polls: u8,
+    /// When it was last polled.
+    pub(crate) polled: Time,
+    /// Until when its announcements count as the answer to that poll.
+    pub(crate) listing_until: Time,
+}
+
+impl PeerRelay {
+    pub(crate) fn offer(&mut self, id: TxId) {
+        if self.offered.len() < OFFERED_TRANSACTIONS {
+            self.offered.push_back(id);
+        } else {
+            self.note_missed();
+        }
+    }
+
+    /// The peer has offered a transaction that this node hasn't taken.
+    pub(crate) fn note_missed(&mut self) {
+        self.owed_polls = self.owed_polls.max(1);
+    }
 }
 
 /// What discovery knows about a peer.

@@ -142,6 +142,15 @@ impl Peers {
         self.broadcast(cx, vec![to], message);
     }
 
+    /// Sends a request that any peer gets now and then, and that therefore doesn't keep a connection from being idle.
+    pub(super) fn send_routine(&mut self, cx: &mut Context, to: ConnectionId, message: Message) {
+        let Some(useful) = self.get(&to).map(|peer| peer.times.useful) else { return };
+        self.send(cx, to, message);
+        if let Some(peer) = self.get_mut(&to) {
+            peer.times.useful = useful;
+        }
+    }
+
     /// Sends a message to several peers. It is encoded once.
     pub(super) fn broadcast(&mut self, cx: &mut Context, to: Vec<ConnectionId>, message: Message) {
         let priority = message.kind().priority();

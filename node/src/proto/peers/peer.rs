@@ -253,7 +253,8 @@ impl Peer {
     /// A message arrived. Returns how many of its bytes weren't counted as parts.
     pub(crate) fn note_message(&mut self, cx: &Context, kind: MessageKind, bytes: usize) -> usize {
         self.times.received = cx.now;
-        if kind.is_request() {
+        let is_routine = matches!(kind, MessageKind::GetMempool | MessageKind::GetHeadersUntil);
+        if kind.is_request() && !is_routine {
             self.note_use(cx.now);
         }
         if cx.config.reports_peer_messages {

@@ -8,14 +8,20 @@
 //! | `blocks` | announces and serves blocks |
 //! | `transactions` | requests, checks and passes on transactions |
 //! | `announcements` | which peers get transactions in full, and which only their ids |
+//! | `polls` | asks peers for the transactions that gossip has missed |
+//! | `rejections` | when a rejected transaction is worth fetching again |
 //! | `inventory` | recently announced transactions, and the peers that have them |
 
 mod announcements;
 pub(crate) mod blocks;
 mod inventory;
+mod polls;
+mod rejections;
 mod transactions;
 
-use super::limits::{LOADS_PER_PEER, MEMPOOL_ANSWER, SEEN_IDS, TRANSACTIONS_CHECKING, TRANSACTIONS_IN_FLIGHT};
+use super::limits::{
+    LOADS_PER_PEER, MEMPOOL_ANSWER, OFFERED_TRANSACTIONS, REJECTIONS, SEEN_IDS, TRANSACTIONS_CHECKING, TRANSACTIONS_IN_FLIGHT,
+};
 use super::peers::{Peers, Sender};
 use super::{Config, ConnectionId, Time};
 use crate::chain::{Mempool, TxId};
@@ -24,6 +30,8 @@ use crate::util::RecentIds;
 use crate::wire::limits::MAX_IDS;
 use announcements::Pace;
 use inventory::Inventory;
+use polls::Polls;
+use rejections::Rejection;
 use std::collections::VecDeque;
 
 /// How often a transaction that one peer did not send is requested from others, at most, while that peer's requests are replaced.
@@ -34,8 +42,9 @@ pub(crate) struct Relay {
     inventory: Inventory,
     /// Transactions whose signatures are being checked, by request: the sender (`None` if submitted to this node) and their ids.
     checking: SmallMap<u64, (Option<Sender>, Vec<TxId>)>,
-    /// Transactions that the mempool has rejected since the last block, and may accept after the next one.
-    rejected: Vec<TxId>,
+    /// The oldest first.
+    rejections: VecDeque<Rejection>,
+    polls: Polls,
     /// Blocks that are being read from the store, by request: the peer that requested them.
     loads: SmallMap<u64, ConnectionId>,
     /// Which peers have accepted which blocks of this node: their ids combined.
@@ -54,7 +63,8 @@ impl Relay {
         Self {
             inventory: Inventory::new(config.limits.seen_time, now),
             checking: SmallMap::new(),
-            rejected: Vec::new(),
+            rejections: VecDeque::new(),
+            polls: Polls::default(),
             loads: SmallMap::new(),
             accepted: RecentIds::default(),
             pace: Pace::Idle { next_batch: Time(0) },
@@ -78,13 +88,16 @@ impl Relay {
     }
 
     /// Sizes against their limits: name, size, limit.
-    pub(crate) fn sizes(&self, peers: &Peers) -> [(&'static str, usize, usize); 5] {
+    pub(crate) fn sizes(&self, peers: &Peers) -> [(&'static str, usize, usize); 7] {
         let loads = peers.values().map(|peer| peer.relay.loads).max().unwrap_or(0);
+        let offered = peers.values().map(|peer| peer.relay.offered.len()).max().unwrap_or(0);
         let requests = TRANSACTIONS_IN_FLIGHT * REPEATED_REQUESTS * peers.iter().len().max(1);
         [
             ("transactions in the inventory", self.inventory.len(), SEEN_IDS + requests),
             ("transactions to be announced late", self.late.len(), SEEN_IDS),
             ("requested transactions", self.inventory.all_requested().count(), requests),
+            ("transactions offered by one peer", offered, OFFERED_TRANSACTIONS),
+            ("rejected transactions", self.rejections.len(), REJECTIONS),
             ("transactions being checked", self.checking(), TRANSACTIONS_CHECKING),
             ("blocks read from the store for one peer", loads, LOADS_PER_PEER),
         ]

@@ -3,13 +3,15 @@
 
 use super::Relay;
 use super::announcements::decline_transactions;
-use crate::chain::{Hash256, Header, Mempool, PoolError, Transaction, TransactionError, TxId};
+use crate::chain::{Hash256, Header, Mempool, Transaction, TransactionError, TxId};
 use crate::proto::context::Context;
-use crate::proto::limits::{SEEN_IDS, TRANSACTION_REQUEST, TRANSACTIONS_BYTES, TRANSACTIONS_CHECKING, TRANSACTIONS_IN_FLIGHT};
+use crate::proto::limits::{
+    BACKLOG_POLLS, TRANSACTION_REQUEST, TRANSACTIONS_BYTES, TRANSACTIONS_CHECKING, TRANSACTIONS_IN_FLIGHT,
+};
 use crate::proto::payments::{Origin, Payments};
 use crate::proto::peers::{Peers, Sender};
 use crate::proto::timers::Timer;
-use crate::proto::{ConnectionId, Contribution, DropReason, Event, Misbehavior, Output, Requested, SubmitError};
+use crate::proto::{ConnectionId, Contribution, DropReason, Event, Misbehavior, Output, Requested, SubmitError, Time};
 use crate::wire::limits::MAX_IDS;
 use crate::wire::{Capabilities, Message};
 use std::collections::BTreeSet;
@@ -26,21 +28,52 @@ impl Relay {
         ids: &[TxId],
     ) {
         let Some(peer) = peers.get_mut(&connection) else { return };
-        let (mut wanted, mut useful) = (Vec::new(), false);
+        let is_listing = cx.now < peer.relay.listing_until;
+        let mut unknown = 0;
         for id in ids {
-            if let Some(mut holders) = self.inventory.holders(id) {
-                useful |= holders.add(connection);
-                cx.metrics.count_drop(DropReason::Duplicate);
-            } else if mempool.contains(id) {
-                useful |= self.inventory.entry(*id, cx.now).add(connection);
-                cx.metrics.count_drop(DropReason::Duplicate);
-            } else if peer.relay.requested + wanted.len() < TRANSACTIONS_IN_FLIGHT {
-                self.inventory.request(*id, connection, cx.now + TRANSACTION_REQUEST);
-                wanted.push(*id);
+            if let Some(is_news) = self.note_holder(mempool, id, connection, cx.now) {
+                if !is_listing {
+                    cx.metrics.count_drop(DropReason::Duplicate);
+                }
+                if !is_listing && is_news {
+                    peer.note_use(cx.now);
+                }
+            } else if !(is_listing && mempool.has_expired(id)) {
+                // Nodes that polled for expired transactions would hand them back to each other forever.
+                peer.relay.offer(*id);
+                unknown += 1;
             }
         }
-        if useful {
-            peer.note_use(cx.now);
+
+        if ids.len() >= MAX_IDS && unknown > 0 {
+            peer.relay.owed_polls = BACKLOG_POLLS;
+        }
+        if is_listing {
+            self.on_listing(cx.now, peer, mempool, ids, unknown);
+        }
+        self.request_offered(cx, peers, mempool, connection);
+    }
+
+    /// A peer has a transaction. Returns whether that is news, or `None` if the transaction is unknown.
+    fn note_holder(&mut self, mempool: &Mempool, id: &TxId, connection: ConnectionId, now: Time) -> Option<bool> {
+        if let Some(mut holders) = self.inventory.holders(id) {
+            return Some(holders.add(connection));
+        }
+        mempool.contains(id).then(|| self.inventory.entry(*id, now).add(connection))
+    }
+
+    /// Requests as many of a peer's announced transactions as its limit allows. It follows each of the peer's answers, so a slow link
+    /// sets its own pace.
+    pub(crate) fn request_offered(&mut self, cx: &mut Context, peers: &mut Peers, mempool: &Mempool, connection: ConnectionId) {
+        let Some(peer) = peers.get_mut(&connection) else { return };
+        let mut wanted = Vec::new();
+        while peer.relay.requested + wanted.len() < TRANSACTIONS_IN_FLIGHT
+            && let Some(id) = peer.relay.offered.pop_front()
+        {
+            if self.note_holder(mempool, &id, connection, cx.now).is_none() {
+                self.inventory.request(id, connection, cx.now + TRANSACTION_REQUEST);
+                wanted.push(id);
+            }
         }
         send_request(cx, peers, connection, wanted);
     }
@@ -48,6 +81,9 @@ impl Relay {
     /// A peer offers transactions while the node is catching up.
     pub(crate) fn postpone_transactions(&mut self, cx: &mut Context, peers: &mut Peers, connection: ConnectionId) {
         self.missed_transactions = true;
+        if let Some(peer) = peers.get_mut(&connection) {
+            peer.relay.note_missed();
+        }
         decline_transactions(cx, peers, connection);
     }
 
@@ -61,7 +97,7 @@ impl Relay {
 
         let declined = peers.ready().filter(|(_, peer)| peer.relay.declined).map(|(connection, _)| *connection).collect();
         peers.broadcast(cx, declined, Message::Headers { answer: false, headers: vec![*tip] });
-        peers.send(cx, connection, Message::GetMempool { limit: MAX_IDS as u32 });
+        self.poll(cx, peers, connection);
     }
 
     /// A peer did not send a transaction in time.
@@ -72,6 +108,7 @@ impl Relay {
         {
             if let Some(peer) = peers.get_mut(&peer) {
                 peer.note_request(false);
+                peer.relay.note_missed();
             }
             self.request_elsewhere(cx, peers, id, peer);
         }
@@ -183,7 +220,7 @@ impl Relay {
             return;
         }
         if self.checking() + transactions.len() > TRANSACTIONS_CHECKING {
-            // This node is too slow. It may request them again later.
+            // This node is too slow. A poll brings them back.
             for id in ids {
                 self.inventory.forget(&id);
                 reject(cx, id, SubmitError::Overloaded, sender.map(|sender| sender.connection));
@@ -211,10 +248,16 @@ impl Relay {
         let mut accepted = Vec::new();
         for ((transaction, result), id) in results.into_iter().zip(ids) {
             match (result, sender) {
-                (Ok(()), _) => {
-                    let result = payments.submit(cx, mempool, id, transaction, origin);
-                    accepted.extend(self.report_result(cx, id, result, from));
-                }
+                (Ok(()), _) => match payments.submit(cx, mempool, id, transaction, origin) {
+                    Ok(()) => {
+                        cx.event(Event::TransactionAccepted { id, from });
+                        accepted.push(id);
+                    }
+                    Err(error) => {
+                        self.note_rejection(mempool, id, transaction.transfer.from, &error, from);
+                        reject(cx, id, error, from);
+                    }
+                },
                 (Err(error), _) => {
                     reject(cx, id, error.into(), from);
                     if let Some(sender) = sender {
@@ -242,39 +285,15 @@ impl Relay {
     ) -> bool {
         let id = transaction.id();
         self.note_arrival(cx, peers, id, None);
-        let result = payments.submit(cx, mempool, id, transaction, origin);
-        let accepted = self.report_result(cx, id, result, None).is_some();
-        if accepted {
-            self.announce(cx, peers, mempool, &[id], origin);
+        if let Err(error) = payments.submit(cx, mempool, id, transaction, origin) {
+            self.note_rejection(mempool, id, transaction.transfer.from, &error, None);
+            reject(cx, id, error, None);
+            return false;
         }
-        accepted
-    }
 
-    /// Reports whether a checked transaction entered the mempool. Returns its id if it has to be announced.
-    fn report_result(
-        &mut self,
-        cx: &mut Context,
-        id: TxId,
-        result: Result<(), SubmitError>,
-        from: Option<ConnectionId>,
-    ) -> Option<TxId> {
-        let Err(error) = result else {
-            cx.event(Event::TransactionAccepted { id, from });
-            return Some(id);
-        };
-        let may_change = matches!(error, SubmitError::Mempool(PoolError::Unaffordable | PoolError::TooFarAhead { .. }));
-        if may_change && self.rejected.len() < SEEN_IDS {
-            self.rejected.push(id);
-        }
-        reject(cx, id, error, from);
-        None
-    }
-
-    /// The main chain has changed, so transactions that were rejected may be valid now. They are checked again when they arrive.
-    pub(crate) fn forget_rejected(&mut self, cx: &Context) {
-        std::mem::take(&mut self.rejected).iter().for_each(|id| self.inventory.forget_seen(id));
-        // Without new transactions, nothing else would remove old entries.
-        self.inventory.rotate(cx.now);
+        cx.event(Event::TransactionAccepted { id, from: None });
+        self.announce(cx, peers, mempool, &[id], origin);
+        true
     }
 
     /// Announces transactions that came back to the mempool to the peers that are not known to have them.

@@ -26,11 +26,8 @@ impl State {
         sync.advance(cx);
         sync.schedule(cx, peers);
 
-        if relay.missed_transactions
-            && !sync.is_catching_up()
-            && let Some(tip) = sync.ledger.header(&sync.ledger.tip().id)
-        {
-            relay.resume_transactions(cx, peers, tip);
+        if relay.missed_transactions {
+            self.fetch_missed_transactions();
         }
     }
 
@@ -64,7 +61,7 @@ impl State {
         self.report_new_tip(connected, reorg, is_recent);
 
         let returned = self.payments.on_new_tip(&mut self.cx, &self.sync.ledger, &mut self.mempool, connected, reorg, is_recent);
-        self.relay.forget_rejected(&self.cx);
+        self.relay.reconsider(&mut self.cx, &mut self.peers, &mut self.mempool);
 
         if let Some(keep) = self.cx.config.sync.keep_blocks {
             self.sync.ledger.prune_history(keep);

@@ -131,13 +131,17 @@ impl State {
                         relay.on_not_found(cx, peers, connection, TxId(id.0));
                     }
                 }
+                relay.request_offered(cx, peers, mempool, connection);
                 sync.schedule(cx, peers);
             }
             // They would take bandwidth from the download, and can't be checked against an old state anyway.
             Message::Transactions { .. } | Message::Announce { .. } if sync.is_catching_up() => {
                 relay.postpone_transactions(cx, peers, connection);
             }
-            Message::Transactions { transactions } => relay.on_transactions(cx, peers, connection, transactions),
+            Message::Transactions { transactions } => {
+                relay.on_transactions(cx, peers, connection, transactions);
+                relay.request_offered(cx, peers, mempool, connection);
+            }
             Message::GetMempool { limit } => {
                 let ids = relay.best_ids(cx.now, mempool, *limit as usize);
                 peers.serve(cx, connection, Message::Announce { ids });

@@ -342,6 +342,7 @@ impl State {
             Timer::Transaction(id) => self.relay.on_transaction_timer(cx, peers, id),
             Timer::Announce => self.relay.on_announce_timer(cx, peers, &self.mempool),
             Timer::AnnounceLate => self.relay.on_late_timer(cx, peers, &self.mempool),
+            Timer::Poll => self.fetch_missed_transactions(),
             Timer::Dial => self.discovery.on_dial_timer(cx, peers),
             Timer::Exchange => self.discovery.on_exchange_timer(cx, peers),
             Timer::Feeler => self.discovery.on_feeler_timer(cx, peers),
@@ -407,6 +408,7 @@ impl State {
             return;
         }
         self.note_others();
+        self.fetch_missed_transactions();
         let Self { cx, peers, .. } = self;
         self.maintained = cx.now;
         if cx.failures.contains_key(Failure::CLOCK) {

@@ -56,6 +56,20 @@ impl State {
         }
     }
 
+    /// Polls a peer if one is due, unless the node leaves transactions for later.
+    pub(super) fn fetch_missed_transactions(&mut self) {
+        let Self { cx, peers, relay, sync, .. } = self;
+        if sync.is_catching_up() {
+            return;
+        }
+
+        if !relay.missed_transactions {
+            relay.poll_due(cx, peers);
+        } else if let Some(tip) = sync.ledger.header(&sync.ledger.tip().id) {
+            relay.resume_transactions(cx, peers, tip);
+        }
+    }
+
     /// Removes old transactions. Kept payments return at once.
     pub(super) fn expire_mempool(&mut self) {
         self.mempool.expire(self.cx.now.as_millis());

@@ -1,0 +1,99 @@
+//! Polls the mempools of peers, which repairs any loss of a transaction, whatever its cause.
+//!
+//! The answer to `GetMempool` lists the transactions that the peer would mine next, so repeated polls drain any backlog as it's mined.
+//! The node polls one peer at a time, the one that has waited longest:
+//!
+//! | Peer | When it's due |
+//! |---|---|
+//! | One whose transactions the node knows it has missed | after the next block |
+//! | Any other | in its turn, which comes later after a long answer with nothing new |
+
+use super::Relay;
+use crate::chain::{Mempool, TxId};
+use crate::proto::context::Context;
+use crate::proto::limits::{
+    ANSWER_TIMEOUT, LATE_ANNOUNCEMENT, MEMPOOL_ANSWER, POLL_INTERVAL, POLL_PAUSE_PER_ID, POLL_PINGS, POLL_REPEAT,
+};
+use crate::proto::peers::{Peer, Peers};
+use crate::proto::timers::Timer;
+use crate::proto::{ConnectionId, Time};
+use crate::wire::limits::MAX_IDS;
+use crate::wire::{Capabilities, Message};
+
+#[derive(Default)]
+pub(super) struct Polls {
+    /// When a peer last had its turn. Only its answer delays the next one, so that no peer can keep the others from being polled.
+    last_turn: Time,
+    /// When the next peer has its turn.
+    next_turn: Time,
+    /// From when on the answers of peers reflect the last block.
+    fresh_from: Time,
+}
+
+impl Polls {
+    fn has_turn(&self, peer: &Peer, now: Time) -> bool {
+        now >= self.next_turn && now.since(last_listing(peer)) >= POLL_REPEAT
+    }
+
+    fn is_owed(&self, peer: &Peer, now: Time) -> bool {
+        peer.relay.owed_polls > 0 && peer.relay.polled < self.fresh_from && self.fresh_from <= now
+    }
+}
+
+impl Relay {
+    /// Polls the peer that is due, if there is one.
+    pub(crate) fn poll_due(&mut self, cx: &mut Context, peers: &mut Peers) {
+        let polls = &self.polls;
+        let due = peers.ready().filter(|(_, peer)| polls.has_turn(peer, cx.now) || polls.is_owed(peer, cx.now));
+        let able = due.filter(|(_, peer)| can_poll(peer, cx.now));
+        if let Some((&connection, _)) = able.min_by_key(|(_, peer)| last_listing(peer)) {
+            self.poll(cx, peers, connection);
+        }
+    }
+
+    pub(super) fn poll(&mut self, cx: &mut Context, peers: &mut Peers, connection: ConnectionId) {
+        let Some(peer) = peers.get_mut(&connection) else { return };
+        if self.polls.has_turn(peer, cx.now) {
+            let (shortest, longest) = POLL_INTERVAL;
+            self.polls.last_turn = cx.now;
+            self.polls.next_turn = cx.now + cx.config.timing.ping.saturating_mul(POLL_PINGS).clamp(shortest, longest);
+        }
+
+        peer.relay.owed_polls = peer.relay.owed_polls.saturating_sub(1);
+        peer.relay.polled = cx.now;
+        peer.relay.listing_until = cx.now + ANSWER_TIMEOUT;
+        peers.send_routine(cx, connection, Message::GetMempool { limit: MAX_IDS as u32 });
+    }
+
+    /// There is a new block, after which peers list other transactions.
+    pub(super) fn poll_after_block(&mut self, cx: &mut Context, peers: &Peers) {
+        if self.polls.fresh_from <= cx.now && peers.values().any(|peer| peer.relay.owed_polls > 0) {
+            self.polls.fresh_from = cx.now + MEMPOOL_ANSWER;
+            cx.timers.set(self.polls.fresh_from, Timer::Poll);
+        }
+    }
+
+    /// A peer that was polled has announced `ids`, of which the node lacks `unknown`.
+    pub(super) fn on_listing(&mut self, now: Time, peer: &mut Peer, mempool: &Mempool, ids: &[TxId], unknown: usize) {
+        // Nothing marks the answer, and news can arrive before it. But that is short, while the answer resembles the node's own.
+        if 2 * ids.len() >= mempool.best_len(MAX_IDS) {
+            peer.relay.listing_until = now;
+        }
+
+        let wasted = (ids.len() - unknown) as u32;
+        if self.polls.last_turn == peer.relay.polled {
+            self.polls.next_turn = self.polls.next_turn.max(self.polls.last_turn + POLL_PAUSE_PER_ID * wasted);
+        }
+    }
+}
+
+/// A peer also lists its mempool when it connects.
+fn last_listing(peer: &Peer) -> Time {
+    peer.relay.polled.max(peer.times.ready.unwrap_or_default())
+}
+
+/// A link that is still busy is spared.
+fn can_poll(peer: &Peer, now: Time) -> bool {
+    let is_busy = peer.ping.is_overdue(now, LATE_ANNOUNCEMENT) || peer.relay.requested > 0 && !peer.relay.offered.is_empty();
+    peer.capabilities.has(Capabilities::RANGES) && peer.capabilities.has(Capabilities::RELAY) && !is_busy
+}

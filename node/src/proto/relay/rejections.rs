@@ -1,0 +1,73 @@
+//! Transactions for which the mempool has no place at the moment. They count as seen, and so aren't fetched again, until the reason may
+//! have changed.
+
+use super::Relay;
+use crate::chain::{Account, AccountId, Mempool, PoolError, TxId};
+use crate::proto::context::Context;
+use crate::proto::limits::REJECTIONS;
+use crate::proto::peers::Peers;
+use crate::proto::{ConnectionId, SubmitError};
+
+pub(super) struct Rejection {
+    id: TxId,
+    from: Option<ConnectionId>,
+    needs: Need,
+}
+
+enum Need {
+    /// Any block may make room.
+    Room,
+    /// Another balance or nonce of the payer than this.
+    OtherAccount(AccountId, Account),
+}
+
+impl Relay {
+    pub(super) fn note_rejection(
+        &mut self,
+        mempool: &Mempool,
+        id: TxId,
+        payer: AccountId,
+        error: &SubmitError,
+        from: Option<ConnectionId>,
+    ) {
+        let needs = match error {
+            SubmitError::Mempool(PoolError::Full) => Need::Room,
+            SubmitError::Mempool(PoolError::Unaffordable | PoolError::TooFarAhead { .. }) => {
+                Need::OtherAccount(payer, mempool.account(&payer))
+            }
+            _ => return,
+        };
+
+        self.rejections.push_back(Rejection { id, from, needs });
+        if self.rejections.len() > REJECTIONS
+            && let Some(oldest) = self.rejections.pop_front()
+        {
+            self.inventory.forget_seen(&oldest.id);
+        }
+    }
+
+    /// The main chain has changed. Transactions that may be valid now can arrive again, and their senders are polled.
+    pub(crate) fn reconsider(&mut self, cx: &mut Context, peers: &mut Peers, mempool: &mut Mempool) {
+        // Without new transactions, nothing else would remove old entries.
+        self.inventory.rotate(cx.now);
+        for id in mempool.take_evicted() {
+            self.inventory.forget_seen(&id);
+        }
+
+        for rejection in std::mem::take(&mut self.rejections) {
+            let still_holds = match &rejection.needs {
+                Need::Room => false,
+                Need::OtherAccount(payer, account) => mempool.account(payer) == *account,
+            };
+            if !still_holds {
+                self.inventory.forget_seen(&rejection.id);
+                if let Some(peer) = rejection.from.and_then(|connection| peers.get_mut(&connection)) {
+                    peer.relay.note_missed();
+                }
+            } else if self.inventory.holders(&rejection.id).is_some() {
+                self.rejections.push_back(rejection);
+            }
+        }
+        self.poll_after_block(cx, peers);
+    }
+}
