@@ -417,6 +417,8 @@ pub const TEMPLATE_RENEWAL: Duration = Duration::from_secs(1);
 pub const STORE_RETRY: Duration = Duration::from_secs(5);
 /// A synchronized node counts as such until it is more blocks behind than this. Short delays and forks are common.
 pub const STEADY_LAG: u64 = 2;
+/// The first and the longest pause between checks of a peer whose height the node can't explain. It doubles each time.
+pub(super) const TIP_CHECK: (Duration, Duration) = (Duration::from_secs(4), Duration::from_secs(60));
 /// Interval at which a peer on a rival branch is asked whether it still is. One header answers that.
 pub(super) const RIVAL_PROBE: Duration = Duration::from_secs(5);
 /// Interval at which such a branch is weighed again while it is the lighter one. That takes all its headers.

@@ -155,6 +155,19 @@ pub(crate) struct HeadersRequest {
     pub(crate) timeout: Duration,
 }
 
+/// When a peer is asked where its tip is.
+#[derive(Default)]
+pub(crate) struct TipCheck {
+    /// The height in its last pong.
+    pub(crate) height: Option<u64>,
+    /// When it was last seen to follow the chain, or was last checked.
+    pub(crate) quiet_since: Time,
+    /// The earliest time of the next check.
+    pub(crate) next: Time,
+    pub(crate) pause: Duration,
+    pub(crate) unanswered: u8,
+}
+
 /// What synchronization knows about a peer.
 #[derive(Default)]
 pub(crate) struct PeerSync {
@@ -176,6 +189,7 @@ pub(crate) struct PeerSync {
     pub(crate) headers_request: Option<HeadersRequest>,
     /// The newest block in the locator of the last request for headers.
     pub(crate) asked_after: Option<BlockId>,
+    pub(crate) check: TipCheck,
     pub(crate) flow: HeaderFlow,
     pub(crate) credibility: Credibility,
     pub(crate) side: Side,

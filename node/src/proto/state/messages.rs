@@ -54,8 +54,14 @@ impl State {
                 peers.penalize(cx, connection, Misbehavior::UnexpectedMessage);
             }
             Message::Heartbeat => {}
-            Message::Pong { nonce, .. } => peers.on_pong(cx, connection, *nonce, None),
-            Message::TipPong { nonce, height } => peers.on_pong(cx, connection, *nonce, Some(*height)),
+            Message::Pong { nonce, .. } => {
+                peers.on_pong(cx, connection, *nonce, None);
+                sync.on_pong(cx, peers, connection, None);
+            }
+            Message::TipPong { nonce, height } => {
+                peers.on_pong(cx, connection, *nonce, Some(*height));
+                sync.on_pong(cx, peers, connection, Some(*height));
+            }
             Message::GetPeers => discovery.on_get_peers(cx, peers, connection, usize::MAX, &[]),
             Message::GetPeersExcept { limit, known } => discovery.on_get_peers(cx, peers, connection, *limit as usize, known),
             Message::Peers { answer, addresses } => discovery.on_peers(cx, peers, connection, *answer, addresses),

@@ -22,6 +22,8 @@ pub(super) enum Asked {
     Nothing,
     /// Whether it has left its rival branch.
     Probe,
+    /// Whether it has a block after the one that should be its tip.
+    Check,
     Headers,
 }
 
@@ -128,7 +130,9 @@ impl Synchronizer {
     /// An answer has arrived, which ends the peer's request. It may also belong to one that the node has given up.
     pub(super) fn end_headers_request(&mut self, peer: &mut Peer, now: Time) -> Asked {
         if peer.sync.headers_request.take().is_none() && !peer.ping.take_unanswered() {
-            return Asked::Nothing;
+            let Some(others) = peer.sync.check.unanswered.checked_sub(1) else { return Asked::Nothing };
+            peer.sync.check.unanswered = others;
+            return Asked::Check;
         }
 
         peer.note_answer(now);

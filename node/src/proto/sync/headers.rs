@@ -6,6 +6,7 @@
 //! |---|---|
 //! | An answer that was not requested | The peer is penalized |
 //! | The answer to a probe | It only shows which side the peer is on; see `rivals` |
+//! | The answer to a check | Unless it's empty, the node asks for the chain; see `tip_checks` |
 //! | The headers are not consecutive | The peer is penalized |
 //! | One is on a branch without the final block | None is stored; see `rivals` |
 //! | Their chain has too little work | None is stored yet; see `low_work` |
@@ -106,6 +107,8 @@ impl Synchronizer {
             match self.end_headers_request(peer, cx.now) {
                 Asked::Nothing => return peers.penalize(cx, connection, Misbehavior::LateAnswer),
                 Asked::Probe => return self.on_probed(cx, peers, connection, headers),
+                Asked::Check if headers.is_empty() => return,
+                Asked::Check => return self.on_unknown_chain(cx, peers, connection, None),
                 Asked::Headers => Occasion::Answer,
             }
         } else {

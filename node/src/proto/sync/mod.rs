@@ -15,6 +15,7 @@
 //! | `header_requests` | chooses the peer to ask for headers, and waits for its answer |
 //! | `headers` | checks and stores headers, limits those without a validated block |
 //! | `claims` | notes what peers claim and prove, and limits the wait for proof |
+//! | `tip_checks` | finds chains whose announcements the node has missed |
 //! | `catch_up` | decides whether the node is catching up, and whether it ever has |
 //! | `line` | measures the node's own line, and limits the peers that send at once |
 //! | `low_work` | follows chains of low work without storing them |
@@ -42,6 +43,7 @@ mod obstacles;
 mod progress;
 mod rivals;
 mod snapshot;
+mod tip_checks;
 mod wanted;
 
 use super::config;
@@ -180,6 +182,7 @@ impl Synchronizer {
     /// A peer has reported its chain in the handshake. [`Synchronizer::schedule`] has to follow.
     pub(crate) fn on_hello(&mut self, cx: &Context, peer: &mut PeerSync, hello: &Hello) {
         peer.on_hello(hello, &cx.config.sync);
+        peer.check.quiet_since = cx.now;
         self.has_offers = true;
     }
 

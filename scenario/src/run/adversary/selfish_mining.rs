@@ -209,6 +209,8 @@ impl Attack for SelfishMining {
                     return !to.is_empty();
                 }
                 Message::Handshake { hello } | Message::HandshakeAck { hello, .. } => self.hide_secret_blocks(hello, context),
+                // The answer would show the wrapped node what is held back from it.
+                Message::GetHeadersUntil { .. } => return self.held.is_empty(),
                 Message::TipPong { height, .. } => *height = self.published.max(self.public.1).min(*height),
                 _ => {}
             },

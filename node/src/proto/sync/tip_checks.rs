@@ -1,0 +1,76 @@
+//! Asks peers whether their tips are where the node thinks, which repairs any loss of a block's announcement.
+//!
+//! A *check* requests one header after the block that should be the peer's tip. If the answer has one, the peer is asked for its
+//! headers as after any announcement, so its chain still counts only once it's proven. Each pong decides whether a check is due:
+//!
+//! | The height in the pong | Check |
+//! |---|---|
+//! | has changed, and isn't above the node's own | none, because the peer is following the chain |
+//! | isn't that of a block that the peer is known to have | at once, and then with back-off |
+//! | is any other, or is missing | after a long time, because a chain of any height can have more work |
+//!
+//! Nothing waits for the answer, and a peer that sends none isn't penalized.
+
+use super::Synchronizer;
+use crate::chain::BlockId;
+use crate::proto::context::Context;
+use crate::proto::limits::{STALLED_BLOCK_TIMES, TIP_CHECK};
+use crate::proto::peer_data::Side;
+use crate::proto::peers::{Peer, Peers};
+use crate::proto::{ConnectionId, Time};
+use crate::wire::{Capabilities, Message};
+use std::time::Duration;
+
+impl Synchronizer {
+    /// `height` is that of the peer's tip, if the pong reports it.
+    pub(crate) fn on_pong(&self, cx: &mut Context, peers: &mut Peers, connection: ConnectionId, height: Option<u64>) {
+        let Some(peer) = peers.get_mut(&connection).filter(|peer| peer.is_ready()) else { return };
+        let check = &mut peer.sync.check;
+        let has_changed = std::mem::replace(&mut check.height, height) != height;
+        if has_changed && height <= Some(self.ledger.height()) {
+            check.quiet_since = cx.now;
+            return;
+        }
+        if cx.now < check.next || self.has_other_business(peer, cx.now) || cx.config.ignored.contains(&peer.id) {
+            return;
+        }
+
+        let (shortest, longest) = TIP_CHECK;
+        let known_tip = height.and_then(|height| self.block_of_peer(peer, height));
+        let check = &mut peer.sync.check;
+        if known_tip.is_some() || height.is_none() {
+            check.pause = Duration::ZERO;
+            let stall = Duration::from_millis(self.ledger.spec().block_time_ms).saturating_mul(STALLED_BLOCK_TIMES);
+            if cx.now.since(check.quiet_since) < stall.max(longest) {
+                return;
+            }
+        }
+
+        check.pause = (check.pause * 2).clamp(shortest, longest);
+        check.next = cx.now + check.pause;
+        check.quiet_since = cx.now;
+        check.unanswered = check.unanswered.saturating_add(1);
+
+        let tip = known_tip.or_else(|| self.ledger.at_height(height?)).unwrap_or(self.ledger.tip().id);
+        let message = if peer.capabilities.has(Capabilities::RANGES) {
+            Message::GetHeadersUntil { locator: vec![tip], last: BlockId::default(), limit: 1 }
+        } else {
+            Message::GetHeaders { locator: self.ledger.locator(&tip) }
+        };
+        peers.send_routine(cx, connection, message);
+    }
+
+    /// Whether the node is busy with a download, or is going to ask the peer for its headers anyway.
+    fn has_other_business(&self, peer: &Peer, now: Time) -> bool {
+        let sync = &peer.sync;
+        let is_asked = sync.headers_request.is_some() || sync.is_due_for_headers || Self::claims_better_chain(peer, &self.ledger);
+        let is_refused = sync.side != Side::Same && sync.refused.is_some();
+        is_asked || is_refused || self.is_paused || self.is_behind(now, 0)
+    }
+
+    /// The block at this height that a peer is known to have.
+    fn block_of_peer(&self, peer: &Peer, height: u64) -> Option<BlockId> {
+        let proven = peer.sync.best_known.filter(|best| self.ledger.header(best).is_some_and(|header| header.height == height));
+        proven.or_else(|| self.ledger.at_height(height).filter(|id| peer.sync.knows_block(id)))
+    }
+}
