@@ -49,6 +49,8 @@ pub(super) const REDIAL_INTERVAL: Duration = Duration::from_secs(2);
 pub const HEALTHY_CONNECTION: Duration = Duration::from_secs(60);
 /// An evicted node redials as after this many failures, so that two nodes do not evict each other in turn.
 pub const EVICTED_BACK_OFF: u32 = 5;
+/// Time in which an extra peer has to earn a slot, unless its headers are on their way.
+pub(super) const EXTRA_PEER_TRIAL: Duration = Duration::from_secs(10);
 /// Connections that the user may request beyond the outbound slots.
 pub const USER_CONNECTIONS: usize = 8;
 /// How long an address is not dialed again after it led to a node with this node's key, or to a peer of one. Until one of the
@@ -120,7 +122,7 @@ pub const DATES_SAVED: Duration = Duration::from_secs(3_600);
 pub const SEEN_STEP: Duration = Duration::from_secs(60);
 /// From this many attempts on, an address must have [`LEAST_QUALITY`].
 pub const LEAST_ATTEMPTS: u16 = 5;
-/// Least quality, in successes per thousand attempts. Bootstrap addresses are exempt.
+/// Least quality, in successes per thousand attempts. Bootstrap addresses and those that have answered are kept anyway.
 pub const LEAST_QUALITY: u16 = 300;
 /// Quality of an address that was never dialed: better than one that failed, worse than one that mostly answers.
 pub const UNTESTED_QUALITY: u16 = 500;

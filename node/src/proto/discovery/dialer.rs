@@ -7,7 +7,7 @@
 use super::address_book::{AddressBook, ConnectionEnd, Source};
 use super::exchange::announce;
 use super::{Discovery, Exposure};
-use crate::chain::NodeId;
+use crate::chain::{BlockId, Ledger, NodeId};
 use crate::proto::context::Context;
 use crate::proto::counters::Metric;
 use crate::proto::dials::DialPurpose;
@@ -83,6 +83,7 @@ impl Discovery {
             (Direction::Outbound, Some(address)) => {
                 self.book.answered(address, cx.now);
                 self.settle_host(address);
+                self.extra.on_outbound_peer(peers, connection);
                 peers.get_mut(&connection).into_iter().for_each(|peer| self.announce_to(cx, peer));
             }
             (Direction::Inbound, Some(listens)) if !awaits_check => self.learn_from_inbound(cx, peers, connection, listens, id),
@@ -246,6 +247,9 @@ impl Discovery {
         match peer.direction {
             Direction::Outbound if peer.purpose == Purpose::Feeler && peer.times.ready.is_some() => {
                 book.feeler_succeeded(cx, peer.address);
+                if self.extra.is_at(peer.address) && !cx.stopping {
+                    dial(cx, book, &mut self.dialer, self.exposure, peer.address, DialPurpose::Peer);
+                }
             }
             // Hole punching made the connection.
             Direction::Outbound if peer.listens.is_none() => {}
@@ -265,7 +269,7 @@ impl Discovery {
         if !cx.config.discovery.learns() {
             return;
         }
-        // Without regular feelers, one still tests an address whose entry another address would replace.
+        // Without regular feelers, some still look for an extra peer, or test an address that another one would replace.
         let interval = cx.config.timing.feeler.unwrap_or(cx.config.timing.longest_redial_pause());
         let jitter = cx.jitter(interval / 4);
         cx.set_timer(interval + jitter, Timer::Feeler);
@@ -284,17 +288,28 @@ impl Discovery {
         let wanted = |address: SocketAddr, id: Option<&NodeId>| {
             !peers.is_address_banned(&address.ip(), now) && !kademlia.is_querying(&address) && id.is_none_or(is_free)
         };
-        if let Some(address) = book.choose_feeler(now, cx.config.timing.feeler.is_some(), &wanted) {
+        let extra = self.extra.choose(cx, peers, book, &wanted);
+        if let Some(address) = extra.or_else(|| book.choose_feeler(now, cx.config.timing.feeler.is_some(), &wanted)) {
             cx.metrics.count(Metric::Feelers);
             dial(cx, book, &mut self.dialer, self.exposure, address, DialPurpose::Feeler);
         }
     }
 
     /// The handshake of a feeler completed. The address answers, so the connection is closed.
-    pub(crate) fn on_feeler_ready(&mut self, cx: &mut Context, peers: &mut Peers, connection: ConnectionId) {
+    pub(crate) fn on_feeler_ready(
+        &mut self,
+        cx: &mut Context,
+        peers: &mut Peers,
+        ledger: &Ledger,
+        connection: ConnectionId,
+        tip: &BlockId,
+    ) {
         let Some(peer) = peers.get_mut(&connection) else { return };
         peer.set_ready(cx.now);
-        self.book.answered(peer.address, cx.now);
+        let address = peer.address;
+        self.consider_extra_peer(cx, peers, ledger, address, tip);
+
+        self.book.answered(address, cx.now);
         cx.metrics.count(Metric::FeelersAnswered);
         peers.disconnect(cx, connection, DisconnectReason::FeelerAnswered);
     }

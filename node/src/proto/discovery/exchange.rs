@@ -65,7 +65,7 @@ fn candidates(cx: &Context, book: &AddressBook, range: Range) -> impl Iterator<I
 
 /// A random share of the address book, and never all of a large one.
 fn draw(cx: &mut Context, book: &AddressBook, range: Range) -> Vec<SocketAddr> {
-    let mut known: Vec<_> = candidates(cx, book, range).collect();
+    let mut known: Vec<_> = candidates(cx, book, range).filter(|address| book.known_at(address).is_some()).collect();
     let count = (known.len() * PEERS_ANSWER_PERCENT / 100).clamp(PEERS_ANSWER_LEAST, MAX_PEERS).min(known.len());
     // The first steps of a Fisher-Yates shuffle.
     for index in 0..count {

@@ -14,6 +14,7 @@
 //! |---|---|
 //! | `address_book` | the known addresses |
 //! | `dialer` | which addresses are dialed for a connection, and which are only tested |
+//! | `extra_peer` | the connection beyond the slots, which joins the parts of a split network |
 //! | `exchange` | addresses requested from peers, and announced by them; neighbors that the user names |
 //! | `hosts` | peers with host names |
 //! | `seeds` | DNS seeds |
@@ -28,6 +29,7 @@ mod dialer;
 mod duplicate_key;
 mod exchange;
 mod external_address;
+mod extra_peer;
 mod forgetting;
 mod hosts;
 pub(crate) mod kademlia;
@@ -49,6 +51,7 @@ use dialer::Dialer;
 use duplicate_key::DuplicateKey;
 use exchange::Answers;
 use external_address::ExternalAddress;
+use extra_peer::ExtraPeer;
 use hosts::Host;
 use kademlia::Kademlia;
 use persistence::AddressBookSaver;
@@ -61,6 +64,7 @@ pub(crate) struct Discovery {
     external: ExternalAddress,
     pub(crate) exposure: Exposure,
     dialer: Dialer,
+    extra: ExtraPeer,
     answers: Answers,
     hosts: Vec<Host>,
     seeds: Vec<Seed>,
@@ -76,6 +80,7 @@ impl Discovery {
             external: ExternalAddress::default(),
             exposure: Exposure::default(),
             dialer: Dialer::default(),
+            extra: ExtraPeer::default(),
             answers: Answers::default(),
             hosts: if config.discovery.bootstrap { hosts::hosts(&config.hosts, now) } else { Vec::new() },
             seeds: seeds::seeds(&config.discovery.dns_seeds),

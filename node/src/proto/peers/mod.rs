@@ -217,7 +217,9 @@ impl Peers {
 
     /// Sends `Goodbye` to a peer and closes the connection.
     pub(super) fn disconnect(&mut self, cx: &mut Context, connection: ConnectionId, reason: DisconnectReason) {
+        let is_outbound = self.get(&connection).is_some_and(Peer::takes_outbound_slot);
         let goodbye = match reason {
+            DisconnectReason::Evicted if is_outbound => GoodbyeReason::Idle,
             DisconnectReason::ShuttingDown => GoodbyeReason::ShuttingDown,
             DisconnectReason::Banned(_) | DisconnectReason::AddressBanned(_) => GoodbyeReason::Banned,
             DisconnectReason::LowReputation(_) => GoodbyeReason::Reputation,

@@ -415,6 +415,7 @@ impl State {
             check_clock(cx, &self.sync.ledger);
         }
         peers.update_health();
+        self.discovery.judge_extra_peer(cx, peers, &self.sync.ledger);
         if peers.has_scarce_slots() {
             peers.evict_idle(cx);
             // A peer can be evicted once it is old enough, so time alone may change this.

@@ -2,7 +2,7 @@
 
 use super::index::{Kind, Rank};
 use crate::chain::NodeId;
-use crate::proto::limits::{ADDRESS_MEMORY, UNTESTED_QUALITY};
+use crate::proto::limits::{ADDRESS_MEMORY, LEAST_ATTEMPTS, LEAST_QUALITY, UNTESTED_QUALITY};
 use crate::proto::scope::group;
 use crate::proto::{ConnectionId, Time};
 use crate::store::AddressSource;
@@ -36,6 +36,8 @@ pub(super) struct AddressEntry {
     pub(super) failures: u32,
     /// When the first of them happened.
     pub(super) failing: Time,
+    /// When a dial last failed, unless one has succeeded since; `Time(0)` otherwise.
+    pub(super) unreachable: Time,
     /// Earliest time of the next dial.
     pub(super) next: Time,
     pub(super) connection: ConnectionState,
@@ -62,6 +64,7 @@ impl AddressEntry {
             counted_failure: Time(0),
             failures: 0,
             failing: now,
+            unreachable: Time(0),
             next: now,
             connection: ConnectionState::None,
             seen: seen.min(now),
@@ -78,6 +81,11 @@ impl AddressEntry {
             Some(quality) => u16::try_from(quality).unwrap_or(1_000),
             None => UNTESTED_QUALITY,
         }
+    }
+
+    /// Whether it has failed too often to be worth recommending.
+    pub(super) fn is_unreliable(&self) -> bool {
+        !self.bootstrap && self.attempts >= LEAST_ATTEMPTS && self.quality() < LEAST_QUALITY
     }
 
     /// Ranks addresses: first by quality, then by when they were last alive.

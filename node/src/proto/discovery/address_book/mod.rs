@@ -28,6 +28,7 @@ mod select;
 
 pub(crate) use entry::Source;
 pub(crate) use outcome::ConnectionEnd;
+pub(super) use select::Wanted;
 
 use crate::chain::NodeId;
 use crate::proto::context::Context;
@@ -406,6 +407,11 @@ impl AddressBook {
         self.entry(address).is_some_and(|entry| entry.connection != ConnectionState::None)
     }
 
+    /// Whether the last dial of an address has failed, and did so after this time.
+    pub(super) fn was_unreachable(&self, address: &SocketAddr, after: Time) -> bool {
+        self.entry(address).is_some_and(|entry| entry.unreachable > after)
+    }
+
     pub(crate) fn is_bootstrap(&self, address: &SocketAddr) -> bool {
         self.entry(address).is_some_and(|entry| entry.bootstrap)
     }
@@ -424,8 +430,10 @@ impl AddressBook {
         self.entries.iter().filter_map(|(address, entry)| known(*address, entry))
     }
 
+    /// One of them, unless it's kept only in case it comes back.
     pub(crate) fn known_at(&self, address: &SocketAddr) -> Option<Known> {
-        self.entries.get(address).and_then(|entry| known(*address, entry))
+        let entry = self.entries.get(address)?;
+        if entry.is_unreliable() && entry.unreachable > entry.seen { None } else { known(*address, entry) }
     }
 
     /// Number of addresses that ever answered.

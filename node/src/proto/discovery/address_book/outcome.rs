@@ -5,8 +5,7 @@ use super::{AddressBook, AddressEntry, Source};
 use crate::chain::NodeId;
 use crate::proto::context::Context;
 use crate::proto::limits::{
-    ADDRESSES_PER_SOURCE, DEAD_ADDRESS_PAUSE, DEAD_ADDRESS_SHARE, EVICTED_BACK_OFF, LEAST_ATTEMPTS, LEAST_QUALITY,
-    TRIED_CHALLENGES, TRIED_PER_GROUP,
+    ADDRESSES_PER_SOURCE, DEAD_ADDRESS_PAUSE, DEAD_ADDRESS_SHARE, EVICTED_BACK_OFF, TRIED_CHALLENGES, TRIED_PER_GROUP,
 };
 use crate::proto::scope::{canonical, group};
 use crate::proto::{ConnectionId, Time};
@@ -43,6 +42,7 @@ impl AddressBook {
         let was_new = self.update(&address, |entry| {
             entry.attempted(true);
             (entry.seen, entry.answered) = (now, now);
+            entry.unreachable = Time(0);
             !entry.tried
         });
         self.changed = true;
@@ -103,6 +103,7 @@ impl AddressBook {
         let mut redials = self.redials;
         let wait = self.update(&address, |entry| {
             entry.connection = ConnectionState::None;
+            entry.unreachable = cx.now;
             back_off_further(entry, cx);
             // A node with fixed neighbors dials only those.
             if cx.config.neighbors.is_none() {
@@ -118,7 +119,7 @@ impl AddressBook {
 
     /// An address did not answer. This counts only if the network has worked since the last counted failure: during an outage all
     /// addresses seem dead, and each loses one attempt at most. (Bitcoin Core requires a success between two counted failures.)
-    /// Addresses that answered before lose less, so that a restarting node is not removed.
+    /// Addresses that answered before lose less, so that a restarting node is still recommended.
     fn count_failure(&mut self, cx: &Context, address: SocketAddr, online: Time) {
         let now = cx.now;
         let Some(entry) = self.entries.get(&address).filter(|entry| online > entry.counted_failure) else { return };
@@ -148,9 +149,9 @@ impl AddressBook {
                 self.promote(challenger);
             }
         }
-        let unreliable =
-            |entry: &AddressEntry| !entry.bootstrap && entry.attempts >= LEAST_ATTEMPTS && entry.quality() < LEAST_QUALITY;
-        if self.entries.get(&address).is_some_and(unreliable) {
+
+        // One that has answered before may be beyond an outage, and the only way back to that side.
+        if self.entries.get(&address).is_some_and(|entry| !entry.tried && entry.is_unreliable()) {
             self.block(address, cx.now + cx.config.timing.longest_redial_pause());
         }
     }
@@ -163,7 +164,9 @@ impl AddressBook {
             if matches!(end, ConnectionEnd::Healthy | ConnectionEnd::Evicted) {
                 entry.failures = 0;
             }
-            if end != ConnectionEnd::Failed {
+            if end == ConnectionEnd::Failed {
+                entry.unreachable = cx.now;
+            } else {
                 (entry.seen, entry.answered) = (cx.now, cx.now);
             }
             match end {

@@ -6,6 +6,7 @@ use crate::chain::NodeId;
 use crate::proto::Time;
 use crate::proto::limits::{FAILURES_WEIGHED, SELECT_DRAWS};
 use crate::shared_sort::SharedSort;
+use rand::seq::IndexedRandom;
 use rand::{Rng, RngExt};
 use std::net::SocketAddr;
 
@@ -71,6 +72,18 @@ impl AddressBook {
             return challenged;
         }
         self.choose_of(Kind::New, wanted)
+    }
+
+    /// Selects an address that may be on the other side of a split. Half of the time, it's one that was unreachable after `since`.
+    pub(crate) fn choose_extra(&mut self, now: Time, since: Time, wanted: Wanted<'_>) -> Option<SocketAddr> {
+        let prefers_lost: bool = self.rng.random();
+        let idle = self.entries.iter().filter(|(_, entry)| entry.connection == ConnectionState::None && entry.next <= now);
+        // `choose` leaves out bootstrap addresses.
+        let lost = idle.filter(|(_, entry)| entry.unreachable > since || entry.bootstrap);
+        let lost: Vec<_> = lost.filter(|(address, entry)| wanted(**address, entry.node.as_ref())).collect();
+        let lost = lost.choose(&mut self.rng).map(|(address, _)| **address);
+
+        if prefers_lost && lost.is_some() { lost } else { self.choose(now, wanted).or(lost) }
     }
 
     fn promote_due(&mut self, now: Time) {
