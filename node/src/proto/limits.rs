@@ -134,6 +134,8 @@ pub const SELECT_DRAWS: usize = 256;
 pub const FAILURES_WEIGHED: u32 = 8;
 /// Number of anchors, as Bitcoin Core's `MAX_BLOCK_RELAY_ONLY_ANCHORS`.
 pub const ANCHORS: usize = 2;
+/// How often the pause between requests for a peer's addresses can double. Gossip still announces new nodes meanwhile.
+pub(super) const EXCHANGE_DOUBLINGS: u32 = 5;
 /// Least number of addresses in an answer, so that the nodes of a small network find each other.
 pub const PEERS_ANSWER_LEAST: usize = 20;
 /// Percentage of the address book in an answer, as Bitcoin Core's `MAX_PCT_ADDR_TO_SEND`. One request must not reveal the whole

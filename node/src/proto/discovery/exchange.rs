@@ -9,7 +9,9 @@ use super::address_book::{AddressBook, Source};
 use crate::chain::NodeId;
 use crate::proto::context::Context;
 use crate::proto::counters::Metric;
-use crate::proto::limits::{GOSSIP_FRESH, GOSSIP_PEERS, PEERS_ANSWER_LEAST, PEERS_ANSWER_PERCENT, REFERRED_ADDRESSES};
+use crate::proto::limits::{
+    EXCHANGE_DOUBLINGS, GOSSIP_FRESH, GOSSIP_PEERS, PEERS_ANSWER_LEAST, PEERS_ANSWER_PERCENT, REFERRED_ADDRESSES,
+};
 use crate::proto::peer_data::{Known, gossip_rate};
 use crate::proto::peers::{Peer, Peers, Purpose};
 use crate::proto::scope::Range;
@@ -91,10 +93,18 @@ impl Discovery {
         }
     }
 
-    /// Requests addresses from every peer.
+    /// Requests addresses from the peers that are due. The pause doubles with each answer that teaches nothing.
     pub(crate) fn on_exchange_timer(&mut self, cx: &mut Context, peers: &mut Peers) {
-        let ready: Vec<_> = peers.ready().map(|(connection, _)| *connection).collect();
-        for connection in ready {
+        let mut due = Vec::new();
+        for (connection, Peer { discovery, .. }) in peers.iter_mut().filter(|(_, peer)| peer.is_ready()) {
+            discovery.skipped_rounds += 1;
+            if discovery.skipped_rounds >= 1 << discovery.fruitless_answers {
+                discovery.skipped_rounds = 0;
+                due.push(*connection);
+            }
+        }
+
+        for connection in due {
             self.request_addresses(cx, peers, connection);
         }
         self.dial_due(cx, peers);
@@ -177,12 +187,15 @@ impl Discovery {
         let rate = peer.adapt(&gossip_rate(cx.config.timing.gossip_interval()));
         let accepted = if is_gossip { peer.discovery.gossip.accept(addresses.len(), &rate, cx.now) } else { addresses.len() };
         let mut any_new = false;
+        let mut has_taught = false;
         // Earlier releases send private addresses to everybody.
         for entry in addresses[..accepted].iter().filter(|entry| range.carries(entry.socket().ip())) {
             let (address, node, age) = (entry.socket(), entry.node, Duration::from_secs(entry.age.into()));
             let seen = Time(cx.now.0.saturating_sub(age.as_micros() as u64));
             let is_new = self.learn(cx, &source, address, Some(node), seen);
             any_new |= is_new;
+            // Peers keep handing back dead addresses that the node has removed.
+            has_taught |= is_new && !self.book.has_failed(&address);
             if is_gossip && let Some(peer) = peers.get_mut(&connection) {
                 peer.discovery.gossip.note_known(address, cx.now);
             }
@@ -193,6 +206,10 @@ impl Discovery {
         if is_gossip {
             cx.metrics.add(Metric::GossipReceived, accepted as u64);
         } else {
+            if let Some(Peer { discovery, .. }) = peers.get_mut(&connection) {
+                discovery.fruitless_answers =
+                    if has_taught { 0 } else { (discovery.fruitless_answers + 1).min(EXCHANGE_DOUBLINGS) };
+            }
             cx.metrics.count(Metric::ExchangeAnswers);
             cx.event(Event::AddressesReceived { connection, count: addresses.len(), known: self.book.len() });
         }

@@ -69,6 +69,10 @@ impl PeerRelay {
 pub(crate) struct PeerDiscovery {
     /// Whether an answer to `GetPeers` is expected.
     pub(crate) addresses_requested: bool,
+    /// Its answers in a row that had no new address.
+    pub(crate) fruitless_answers: u32,
+    /// Rounds of requests that have left it out since its last one.
+    pub(crate) skipped_rounds: u32,
     /// Whether the peer has sent addresses instead of accepting the connection.
     pub(crate) referred: bool,
     /// When the peer last sent `GetPeers`.

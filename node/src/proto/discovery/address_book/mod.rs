@@ -407,6 +407,11 @@ impl AddressBook {
         self.entry(address).is_some_and(|entry| entry.connection != ConnectionState::None)
     }
 
+    /// Whether an address has a back-off, which outlasts its removal.
+    pub(super) fn has_failed(&self, address: &SocketAddr) -> bool {
+        self.entry(address).is_some_and(|entry| entry.failures > 0)
+    }
+
     /// Whether the last dial of an address has failed, and did so after this time.
     pub(super) fn was_unreachable(&self, address: &SocketAddr, after: Time) -> bool {
         self.entry(address).is_some_and(|entry| entry.unreachable > after)
