@@ -50,7 +50,8 @@ impl Storage {
     pub(super) fn store_snapshot(&mut self, cx: &mut Context, ledger: &Ledger) {
         self.has_new_headers = true;
         self.lacks_headers = true;
-        self.store(cx, ledger, &[]);
+        // Even while the store fails. In one batch with the older blocks that follow, it would remove them.
+        self.write(cx, ledger, Vec::new());
     }
 
     /// Adds changes to the next batch.

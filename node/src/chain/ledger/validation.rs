@@ -53,12 +53,16 @@ impl Ledger {
 
     /// The block was stored, so its body may leave memory.
     pub fn stored(&mut self, id: &BlockId) {
-        if let Some(index) = self.tree.find(id) {
-            self.tree.update(index, |entry| entry.stored = true);
-            self.bodies.stored(index);
-            self.shrink_bodies();
-            self.extend_history();
+        let Some(index) = self.tree.find(id) else { return };
+        if self.tree.height(index) < self.first_block && !self.tree.get(index).in_memory {
+            // It has been pruned since it was written, so a later commit removes it.
+            return;
         }
+
+        self.tree.update(index, |entry| entry.stored = true);
+        self.bodies.stored(index);
+        self.shrink_bodies();
+        self.extend_history();
     }
 
     /// The next step of the validation. There is one job at a time, and none while too many blocks wait for the store.
