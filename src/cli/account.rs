@@ -151,7 +151,7 @@ pub(super) fn history(HistoryArguments { all, account: arguments }: &HistoryArgu
         if first_block > 1 {
             write_stderr(format_args!(
                 "warning: this history begins at block {first_block}. The node has dropped older blocks, or is still downloading them \
-                 after a snapshot. For older entries, use --node with a node that has all blocks"
+                 after a snapshot or a loss. For older entries, use --node with a node that has all blocks"
             ));
         }
         Ok(ExitCode::SUCCESS)

@@ -121,8 +121,13 @@ fn run(
                 }
                 StoreRequest::Read(id, reply) => {
                     queue.commit(&mut *store, &results);
+                    let block = read(&*store, &id, &results);
+                    if block.is_none() {
+                        // So that the node fetches it again. Its own requests have higher numbers.
+                        results(Input::Loaded { request: 0, blocks: vec![(id, None)] });
+                    }
                     // The caller may have given up.
-                    let _ = reply.send(read(&*store, &id, &results));
+                    let _ = reply.send(block);
                 }
                 StoreRequest::SaveAddresses(latest) => addresses = Some(latest),
                 StoreRequest::Confirm(confirm) => waiting.push(confirm),

@@ -141,7 +141,7 @@ impl Storage {
             blocks,
             tip: ledger.tip().id,
             state: ledger.state().clone(),
-            first_block: ledger.first_block(),
+            first_block: ledger.first_kept_block(),
             snapshot: ledger.snapshot().map(|(tip, state)| Snapshot { id: tip.id, state: state.clone() }),
             payments: std::mem::take(&mut self.payments),
             finalized: ledger.final_block().map(|block| block.id),

@@ -114,6 +114,9 @@ impl Host {
     pub(super) fn start(&mut self, cx: &mut Context<'_>) -> Result<(), StoreError> {
         self.starts += 1;
         let (mut ledger, (payments, protocol_data)) = self.load(&cx.world.genesis)?;
+        for id in self.store.missing_blocks(ledger.first_block())? {
+            ledger.note_unreadable(&id);
+        }
         ledger.read_last_bodies(|id| self.store.block(id).ok().flatten());
         // Each start has another seed.
         let seed = derived_seed(cx.world.seed, self.index as u64) ^ self.starts.wrapping_mul(0xd1b5_4a32_d192_ed03);

@@ -57,6 +57,10 @@ impl Store for MemoryStore {
         Ok(self.blocks.get(id).cloned())
     }
 
+    fn missing_blocks(&self, from_height: u64) -> Result<Vec<BlockId>, StoreError> {
+        Ok(self.headers.iter().filter(|(_, header)| header.height >= from_height).map(|(id, _)| *id).collect())
+    }
+
     fn commit(&mut self, batch: &Batch) -> Result<(), StoreError> {
         self.headers.extend(batch.headers.iter().map(|header| (header.id(), *header)));
         for block in &batch.blocks {
@@ -161,6 +165,10 @@ impl Store for SharedStore {
 
     fn block(&self, id: &BlockId) -> Result<Option<Arc<Block>>, StoreError> {
         lock(&self.store).block(id)
+    }
+
+    fn missing_blocks(&self, from_height: u64) -> Result<Vec<BlockId>, StoreError> {
+        lock(&self.store).missing_blocks(from_height)
     }
 
     fn commit(&mut self, batch: &Batch) -> Result<(), StoreError> {

@@ -105,6 +105,12 @@ pub trait Store: Send {
     }
     /// Loads a block.
     fn block(&self, id: &BlockId) -> Result<Option<Arc<Block>>, StoreError>;
+    /// The blocks from a height on of which the store has only the headers. A node fetches those of its main chain again.
+    ///
+    /// By default there are none, and the node notices a missing block only when it reads it.
+    fn missing_blocks(&self, _from_height: u64) -> Result<Vec<BlockId>, StoreError> {
+        Ok(Vec::new())
+    }
     /// Stores a batch atomically. It survives a crash once this returns `Ok`.
     ///
     /// After an error the store contains what it contained before, and remains usable. The caller retries with the same blocks;

@@ -279,6 +279,8 @@ pub(super) struct Blocks<'a> {
     unread: Vec<Listed>,
     /// The highest block that is beyond the limit.
     first_unlisted: Option<u64>,
+    /// The highest block that the node has turned out to lack, or 0.
+    highest_missing: u64,
 }
 
 struct Listed {
@@ -297,23 +299,24 @@ impl<'a> Blocks<'a> {
             list(ledger, heights.filter_map(|height| Some((height, ledger.at_height(height)?))))
         };
         let (unread, first_unlisted) = client.query(list).await?;
-        Ok(Self { client, unread, first_unlisted })
+        Ok(Self { client, unread, first_unlisted, highest_missing: 0 })
     }
 
     /// The last ones below a height that may change an account.
     async fn concerning(client: &'a NodeClient, account: AccountId, height: u64) -> Result<Self, RpcError> {
         let list = move |state: &State| list(state.ledger(), state.ledger().blocks_concerning(account, height));
         let (unread, first_unlisted) = client.query(list).await?;
-        Ok(Self { client, unread, first_unlisted })
+        Ok(Self { client, unread, first_unlisted, highest_missing: 0 })
     }
 
     pub(super) async fn next(&mut self) -> Result<Option<Arc<Block>>, RpcError> {
-        while let Some(Listed { id, body, .. }) = self.unread.pop() {
+        while let Some(Listed { height, id, body }) = self.unread.pop() {
             let block = if body.is_some() { body } else { self.client.block(id).await? };
             // A node that started from a snapshot, or keeps recent blocks only, lacks some.
             if block.is_some() {
                 return Ok(block);
             }
+            self.highest_missing = self.highest_missing.max(height);
         }
         Ok(None)
     }
@@ -349,7 +352,7 @@ pub struct History {
     pub entries: Vec<HistoryEntry>,
     /// The `before` for the next call, or `null` at the end.
     pub next: Option<u64>,
-    /// The node has all blocks from this height on. Above 1, entries of older blocks are missing.
+    /// The node has all blocks from this height on. Above 1, entries of older blocks may be missing.
     #[serde(default)]
     pub first_block: u64,
 }
@@ -387,7 +390,7 @@ async fn history(call: Call<HistoryQuery>) -> Result<History, RpcError> {
     }
     // The download of old blocks lowers it meanwhile, and pruning raises it.
     let first_block = first_before.max(client.query(|state| state.ledger().first_block()).await?);
-    Ok(History { entries, next: blocks.rest(), first_block })
+    Ok(History { entries, next: blocks.rest(), first_block: first_block.max(blocks.highest_missing + 1) })
 }
 
 /// What a block changes in an account.

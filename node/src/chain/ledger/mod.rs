@@ -179,8 +179,10 @@ pub struct Ledger {
     loads: BTreeSet<Index>,
     /// The block that is being validated.
     job: Option<Index>,
-    /// All blocks of the main chain from this height on are in memory or in the store.
+    /// All blocks of the main chain from this height on are in memory or in the store, except for `lost` ones.
     first_block: u64,
+    /// Validated blocks that the store should have, but doesn't.
+    lost: BTreeSet<Index>,
     /// Limit of headers of blocks that are not validated.
     header_limit: usize,
     /// Headers of the best branch up to this height don't count against that limit.
@@ -218,6 +220,7 @@ impl Ledger {
             loads: BTreeSet::new(),
             job: None,
             first_block: 1,
+            lost: BTreeSet::new(),
             header_limit: UNVALIDATED_HEADERS,
             exempt_height: 0,
             choice: ForkChoice::default(),

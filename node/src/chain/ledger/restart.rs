@@ -73,7 +73,7 @@ impl Ledger {
     ///
     /// All validated blocks must be in the store. Returns `None` if the store has another tip, or lacks old blocks.
     pub(crate) fn reopen(mut self, stored: &Stored) -> Option<Self> {
-        if stored.tip != self.tip().id || stored.first_block > 1 || self.first_block > 1 {
+        if stored.tip != self.tip().id || stored.first_block > 1 || self.first_block() > 1 {
             return None;
         }
         let in_memory: Vec<_> = self.bodies.indexes().filter(|index| *index != GENESIS).collect();

@@ -91,13 +91,24 @@ impl Ledger {
 
     /// The node has all blocks of the main chain from this height on.
     pub fn first_block(&self) -> u64 {
+        self.holes().next().map_or(self.first_block, |height| height + 1)
+    }
+
+    /// The height from which the store keeps the main chain. Unlike [`Ledger::first_block`], it doesn't rise when a block is lost.
+    pub(crate) fn first_kept_block(&self) -> u64 {
         self.first_block
+    }
+
+    /// The heights of the main chain's blocks that the store has lost, the highest first.
+    fn holes(&self) -> impl Iterator<Item = u64> + '_ {
+        let on_main = self.lost.iter().rev().filter(|index| self.main.contains(&self.tree, **index));
+        on_main.map(|index| self.tree.height(*index)).take_while(|height| *height >= self.first_block)
     }
 
     /// Id and height of up to `count` blocks before the [first one](Ledger::first_block), the highest first, whose bodies are
     /// missing.
     pub fn missing_history(&self, count: usize) -> impl Iterator<Item = (BlockId, u64)> + '_ {
-        let heights = (1..self.first_block).rev().take(count);
+        let heights = self.holes().chain((1..self.first_block).rev()).take(count);
         let entries = heights.filter_map(|height| self.main.at(height)).map(|index| self.tree.get(index));
         entries.filter(|entry| !entry.has_body()).map(|entry| (entry.id, entry.header.height))
     }

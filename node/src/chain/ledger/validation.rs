@@ -43,11 +43,20 @@ impl Ledger {
         };
         self.drop_body(index);
         if self.tree.get(index).validated {
+            self.lost.insert(index);
             return self.tree.update(index, |entry| entry.stored = false);
         }
         // Without its body the block may be pruned, and its descendants with it.
         for index in self.tree.with_descendants(index) {
             self.tree.update(index, |entry| entry.stored = false);
+        }
+    }
+
+    /// The store couldn't return a block. If it should have it, the block is requested from peers again.
+    pub(crate) fn note_unreadable(&mut self, id: &BlockId) {
+        let entry = self.tree.find(id).map(|index| self.tree.get(index));
+        if entry.is_some_and(|entry| entry.stored && !entry.in_memory) {
+            self.forget_body(id);
         }
     }
 
@@ -60,6 +69,7 @@ impl Ledger {
         }
 
         self.tree.update(index, |entry| entry.stored = true);
+        self.lost.remove(&index);
         self.bodies.stored(index);
         self.shrink_bodies();
         self.extend_history();

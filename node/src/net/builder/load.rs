@@ -62,6 +62,9 @@ impl StorageOptions {
             Some(mut stored) => (stored.take_beside_chain(), Ledger::restore(spec, stored)?),
             None => (Default::default(), Ledger::new(spec)),
         };
+        for id in store.missing_blocks(ledger.first_block())? {
+            ledger.note_unreadable(&id);
+        }
         // A block that cannot be read is reported when the node needs it.
         ledger.read_last_bodies(|id| store.block(id).ok().flatten());
 

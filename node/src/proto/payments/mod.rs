@@ -112,7 +112,7 @@ impl Payments {
         }
         self.refresh(cx, ledger, mempool);
         if self.iter().any(|(_, payment)| payment.status == PaymentStatus::Unknown) {
-            self.read_main_chain(cx, ledger, ledger.first_block());
+            self.read_main_chain(cx, ledger, ledger.first_kept_block());
         }
     }
 

@@ -1,7 +1,7 @@
 //! Adds the node's own blocks, and tells the components of each validated block, new tip and downloaded state.
 
 use super::{Miner, State};
-use crate::chain::{Block, Connected, Reorg, TxId, Verdict};
+use crate::chain::{Block, BlockId, Connected, Reorg, TxId, Verdict};
 use crate::proto::limits::REPORTED_BLOCKS;
 use crate::proto::report::{report_balances, report_transfers};
 use crate::proto::{DropReason, Event};
@@ -47,9 +47,9 @@ impl State {
     pub(super) fn prune_stored_history(&mut self) {
         let Self { cx, sync, storage, .. } = self;
         let Some(keep) = cx.config.sync.keep_blocks else { return };
-        let first = sync.ledger.first_block();
+        let first = sync.ledger.first_kept_block();
         sync.ledger.prune_history(keep);
-        if sync.ledger.first_block() > first {
+        if sync.ledger.first_kept_block() > first {
             storage.store(cx, &sync.ledger, &[]);
         }
     }
@@ -114,6 +114,24 @@ impl State {
     pub(super) fn store(&mut self, blocks: &[Arc<Block>]) {
         self.storage.payments.extend(self.payments.take_changes());
         self.storage.store(&mut self.cx, &self.sync.ledger, blocks);
+    }
+
+    /// Passes blocks from the store to the component that has asked for them.
+    pub(super) fn on_loaded(&mut self, request: u64, blocks: Vec<(BlockId, Option<Arc<Block>>)>) {
+        let Self { cx, peers, sync, mempool, .. } = self;
+        if sync.loading == Some(request) {
+            return sync.on_loaded(cx, peers, blocks);
+        }
+
+        for (id, _) in blocks.iter().filter(|(_, block)| block.is_none()) {
+            sync.ledger.note_unreadable(id);
+        }
+        if self.payments.loading == Some(request) {
+            let returned = self.payments.on_loaded(cx, &sync.ledger, mempool, blocks);
+            self.on_returned(&returned);
+        } else {
+            self.relay.on_loaded(cx, peers, request, blocks);
+        }
     }
 
     pub(super) fn on_mined(&mut self, block: &Arc<Block>) {

@@ -119,14 +119,13 @@ impl State {
                     relay.on_block_accepted(cx, peers, connection, *id, *height);
                 }
             }
-            Message::Block { block } => {
-                sync.on_block(cx, peers, connection, block, true);
+            Message::Block { block } | Message::NewBlock { block } => {
+                sync.on_block(cx, peers, connection, block, matches!(message, Message::Block { .. }));
                 let history = sync.take_history();
                 if !history.is_empty() {
                     self.on_history(&history);
                 }
             }
-            Message::NewBlock { block } => sync.on_block(cx, peers, connection, block, false),
             Message::CompactBlock { .. } => sync.on_compact_block(cx, peers, mempool, connection, message),
             Message::BlockTransactions { id, transactions } => {
                 sync.on_block_transactions(cx, peers, connection, *id, transactions);

@@ -301,12 +301,7 @@ impl State {
             Input::Mined(block) => self.on_mined(&block),
             Input::BlockDue(time) => self.miner.on_block_due(cx, time),
             Input::Submitted(block) => self.on_submitted(&block),
-            Input::Loaded { request, blocks } if self.sync.loading == Some(request) => self.sync.on_loaded(cx, peers, blocks),
-            Input::Loaded { request, blocks } if self.payments.loading == Some(request) => {
-                let returned = self.payments.on_loaded(cx, &self.sync.ledger, mempool, blocks);
-                self.on_returned(&returned);
-            }
-            Input::Loaded { request, blocks } => self.relay.on_loaded(cx, peers, request, blocks),
+            Input::Loaded { request, blocks } => self.on_loaded(request, blocks),
             Input::Stored(ids) => {
                 let has_recovered = cx.failures.contains_key(Failure::STORE);
                 self.storage.on_stored(cx, &mut self.sync.ledger, &ids);

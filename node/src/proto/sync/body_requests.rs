@@ -188,7 +188,8 @@ impl Synchronizer {
         self.expect_body(cx, peers, connection, id);
         cx.event(Event::RequestSent { connection, request: Requested::Block(height) });
         // The transactions of old blocks are not in the mempool.
-        let is_new = height.abs_diff(self.ledger.height()) <= COMPACT_BLOCK_DISTANCE
+        let is_new = !self.ledger.is_valid(&id)
+            && height.abs_diff(self.ledger.height()) <= COMPACT_BLOCK_DISTANCE
             && self.ledger.best_header().height <= height.saturating_add(COMPACT_BLOCK_DISTANCE);
         let supports = |peer: &Peer| peer.capabilities.has(Capabilities::COMPACT_BLOCKS);
         let compact = is_new && cx.config.relay.compact_blocks && peers.get(&connection).is_some_and(supports);

@@ -48,7 +48,7 @@ impl Synchronizer {
     }
 
     /// Whether an old block was validated lately, or a large one is on its way.
-    fn receives_blocks(&self, now: Time, peers: &Peers) -> bool {
+    pub(super) fn receives_blocks(&self, now: Time, peers: &Peers) -> bool {
         let sends_block = |peer: &Peer| !peer.sync.bodies.is_empty() && peer.is_sending(now);
         now < self.catching_up_until() || peers.values().any(sends_block)
     }

@@ -95,7 +95,7 @@ impl Synchronizer {
 
     /// Number of blocks before the snapshot that are missing.
     fn missing_history(&self) -> u64 {
-        self.ledger.first_block() - 1
+        self.ledger.first_kept_block() - 1
     }
 
     fn is_report_due(&self, phase: SyncPhase, now: Time) -> bool {

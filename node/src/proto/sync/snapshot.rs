@@ -223,13 +223,19 @@ impl Synchronizer {
         self.schedule(cx, peers);
     }
 
-    /// Requests blocks before the snapshot, the newest first, once no later block is missing.
+    /// Requests blocks that the store has lost and those before the snapshot, the newest first.
     pub(super) fn request_history(&mut self, cx: &mut Context, peers: &mut Peers) {
         let tip = self.ledger.tip().height;
         let lowest = cx.config.sync.keep_blocks.map_or(1, |keep| (tip + 1).saturating_sub(keep));
-        if self.ledger.first_block() <= lowest.max(1) || self.ledger.best_header().height > tip || cx.now < self.paused_until {
+        let lowest = lowest.min(self.ledger.first_kept_block());
+        if self.ledger.first_block() <= lowest.max(1) || cx.now < self.paused_until {
             return;
         }
+        // Later blocks come first, but only while they arrive: they may be withheld, or their reorg may need the old ones.
+        if self.ledger.best_header().height > tip && self.receives_blocks(cx.now, peers) {
+            return;
+        }
+
         let proven = peers.ready().filter(|(_, peer)| !Self::claims_better_chain(peer, &self.ledger));
         let free = proven.map(|(connection, peer)| (*connection, peer.sync.free_requests(self.body_size)));
         let mut free: SmallMap<ConnectionId, usize> = free.filter(|(_, slots)| *slots > 0).collect();

@@ -11,9 +11,8 @@ use super::layout::{self, ACCOUNTS, BLOCKS, HEADERS, META, SNAPSHOT_ACCOUNTS};
 use super::limits::{CHAIN_FILE, FORMAT};
 use super::{Batch, ChainMark, Store, StoreError};
 use crate::chain::{AccountId, Block, BlockId, ChainId, ChainSpec, Hash256, Header, Snapshot, State, Stored};
-use crate::small_map::SmallMap;
 use crate::util::catch_panic;
-use redb::{Database, DatabaseError, ReadableDatabase, ReadableTable, Table, TableDefinition, TableError};
+use redb::{Database, DatabaseError, ReadableDatabase, ReadableTable, ReadableTableMetadata, Table, TableDefinition, TableError};
 use std::cell::{Cell, RefCell};
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
@@ -115,18 +114,33 @@ impl DiskStore {
 
         // Verifies headers and accounts.
         let Some(stored) = self.load()? else { return Ok(checked) };
-        let heights: SmallMap<BlockId, u64> = stored.headers.iter().map(|header| (header.id(), header.height)).collect();
-        checked.height = heights.get(&stored.tip).copied().unwrap_or(0);
-        for (position, (id, height)) in heights.iter().enumerate() {
-            match self.block(id)? {
+        let mut next_on_main = stored.tip;
+        let mut holes = 0;
+        for (position, header) in stored.headers.iter().rev().enumerate() {
+            let id = header.id();
+            let is_on_main = id == next_on_main;
+            if is_on_main {
+                next_on_main = header.parent;
+                checked.height = checked.height.max(header.height);
+            }
+
+            match self.block(&id)? {
                 Some(block) if !block.body_matches() => {
                     return Err(StoreError::Damaged(format!("the transactions of block {} do not match its header", id.short())));
                 }
                 Some(_) => checked.blocks += 1,
-                None if *height < stored.first_block => checked.missing += 1,
-                None => return Err(StoreError::Damaged(format!("block {} is missing", id.short()))),
+                // Pruning removes the blocks of all branches, but only the main chain is fetched again.
+                None if !is_on_main => {}
+                None if header.height < stored.first_block => checked.missing += 1,
+                None => holes += 1,
             }
-            progress(position + 1, heights.len());
+            progress(position + 1, stored.headers.len());
+        }
+
+        if holes > 0 {
+            return Err(StoreError::Damaged(format!(
+                "it is missing {holes} of its blocks, which the node fetches again once it runs with a peer that has them"
+            )));
         }
         Ok(checked)
     }
@@ -379,6 +393,29 @@ impl Store for DiskStore {
                 return Ok(None);
             };
             Ok(Some(Arc::new(layout::decode_block(id, bytes.value())?)))
+        })
+    }
+
+    fn missing_blocks(&self, from_height: u64) -> Result<Vec<BlockId>, StoreError> {
+        self.run(|_, database| {
+            let read = database.begin_read()?;
+            let headers = read.open_table(HEADERS)?;
+            let blocks = read.open_table(BLOCKS)?;
+            // Each block has a header, so a complete store needs no search.
+            if blocks.len()? == headers.len()? {
+                return Ok(Vec::new());
+            }
+
+            let mut missing = Vec::new();
+            for entry in headers.range::<&[u8; 40]>(&layout::header_key(from_height, &BlockId::default())..)? {
+                let (key, _) = entry?;
+                if let Some(id) = key.value().last_chunk()
+                    && blocks.get(id)?.is_none()
+                {
+                    missing.push(BlockId(*id));
+                }
+            }
+            Ok(missing)
         })
     }
 
