@@ -18,7 +18,7 @@ pub(super) struct Storage {
     unconfirmed: BTreeMap<(u64, BlockId), Arc<Block>>,
     /// Changes that go into the next batch.
     pub(super) payments: PaymentChanges,
-    protocols: ProtocolChanges,
+    pub(super) protocols: ProtocolChanges,
     barrier: Barrier,
     /// Final blocks that are not reported yet, each with the change that makes it durable.
     final_blocks: Vec<(u64, Tip)>,

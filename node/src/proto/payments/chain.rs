@@ -36,6 +36,7 @@ impl Payments {
         if let Some(reorg) = reorg
             && (!reorg.missing.is_empty() || (connected.len() as u64) < ledger.tip().height - reorg.fork_height)
         {
+            self.reorgs.begin(reorg.old_tip);
             // The dropped blocks come first, because the new ones decide what becomes of their payments.
             self.unread.extend(&reorg.missing);
             self.read_main_chain(cx, ledger, reorg.fork_height + 1);
@@ -53,6 +54,10 @@ impl Payments {
     ) -> Vec<TxId> {
         self.loading = None;
         self.load_unread(cx);
+        if self.loading.is_none() {
+            self.reorgs.finish_all();
+        }
+
         let is_main = |block: &Arc<Block>| ledger.at_height(block.header.height) == Some(block.id());
         let (mut main, dropped): (Vec<_>, Vec<_>) = blocks.into_iter().filter_map(|(_, block)| block).partition(is_main);
         if transactions(&dropped).next().is_none() {
@@ -74,6 +79,25 @@ impl Payments {
         let mut spent = self.spent_in(blocks);
         spent.retain(|_, spending| ledger.at_height(spending.height) == Some(spending.block));
         if spent.is_empty() { Vec::new() } else { self.review(cx, ledger, mempool, &spent, false) }
+    }
+
+    /// Reads the blocks of the reorgs that an earlier run didn't finish.
+    pub(super) fn resume_reorgs(&mut self, cx: &mut Context, ledger: &Ledger) {
+        for mut id in self.reorgs.old_tips().to_vec() {
+            let mut dropped = Vec::new();
+            while let Some(header) = ledger.header(&id).filter(|header| ledger.at_height(header.height) != Some(id)) {
+                dropped.push(id);
+                id = header.parent;
+            }
+
+            self.unread.extend(dropped.iter().rev());
+            if let Some(fork) = ledger.header(&id) {
+                self.read_main_chain(cx, ledger, fork.height + 1);
+            }
+        }
+        if self.loading.is_none() {
+            self.reorgs.finish_all();
+        }
     }
 
     /// Reviews the stored blocks of the main chain from a height on.

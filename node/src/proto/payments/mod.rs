@@ -11,9 +11,11 @@
 //! The first two return to the mempool whenever they are valid, and are announced again at growing intervals. Any payment that loses
 //! against a rival leaves a record, so that users can name a payment by any of its versions, and a later block can correct it.
 //!
-//! `chain` follows the changes of the main chain, and `review` derives the status of each payment.
+//! `chain` follows the changes of the main chain, `reorgs` remembers those that are unfinished, and `review`
+//! derives the status of each payment.
 
 mod chain;
+mod reorgs;
 mod review;
 
 use super::context::Context;
@@ -24,6 +26,7 @@ use crate::chain::{
     AccountId, BlockId, Ledger, Mempool, Payment, PaymentChanges, PaymentStatus, PoolError, StoredPayments, Transaction,
     Transfer, TxId,
 };
+use reorgs::UnfinishedReorgs;
 use std::collections::{BTreeMap, VecDeque};
 use std::ops::RangeInclusive;
 use std::time::Duration;
@@ -83,6 +86,7 @@ pub(super) struct Payments {
     unread: VecDeque<BlockId>,
     /// The request with which some of them are read from the store.
     pub(super) loading: Option<u64>,
+    pub(super) reorgs: UnfinishedReorgs,
     /// Whether [`Timer::Reannounce`] is set.
     has_timer: bool,
 }
@@ -111,6 +115,7 @@ impl Payments {
             let _ = self.submit(cx, mempool, transaction.id(), transaction, Origin::Peer);
         }
         self.refresh(cx, ledger, mempool);
+        self.resume_reorgs(cx, ledger);
         if self.iter().any(|(_, payment)| payment.status == PaymentStatus::Unknown) {
             self.read_main_chain(cx, ledger, ledger.first_kept_block());
         }
@@ -133,7 +138,7 @@ impl Payments {
     }
 
     pub(super) fn has_changes(&self) -> bool {
-        !self.changes.is_empty()
+        !self.changes.is_empty() || self.reorgs.has_changed()
     }
 
     /// What has to be stored since the last call.

@@ -45,12 +45,19 @@ impl State {
 
     /// Removes stored blocks that are too old, if the user wants to keep fewer than before.
     pub(super) fn prune_stored_history(&mut self) {
-        let Self { cx, sync, storage, .. } = self;
-        let Some(keep) = cx.config.sync.keep_blocks else { return };
-        let first = sync.ledger.first_kept_block();
-        sync.ledger.prune_history(keep);
-        if sync.ledger.first_kept_block() > first {
-            storage.store(cx, &sync.ledger, &[]);
+        let first = self.sync.ledger.first_kept_block();
+        self.prune_history();
+        if self.sync.ledger.first_kept_block() > first {
+            self.store(&[]);
+        }
+    }
+
+    /// Waits for unfinished reorgs, because the store would remove their dropped blocks too.
+    fn prune_history(&mut self) {
+        if let Some(keep) = self.cx.config.sync.keep_blocks
+            && self.payments.reorgs.old_tips().is_empty()
+        {
+            self.sync.ledger.prune_history(keep);
         }
     }
 
@@ -63,9 +70,7 @@ impl State {
         let returned = self.payments.on_new_tip(&mut self.cx, &self.sync.ledger, &mut self.mempool, connected, reorg, is_recent);
         self.relay.reconsider(&mut self.cx, &mut self.peers, &mut self.mempool);
 
-        if let Some(keep) = self.cx.config.sync.keep_blocks {
-            self.sync.ledger.prune_history(keep);
-        }
+        self.prune_history();
         self.store(connected);
 
         self.relay_new_tip(connected, &returned);
@@ -113,6 +118,7 @@ impl State {
     /// Stores blocks, and in the same transaction what has changed about payments.
     pub(super) fn store(&mut self, blocks: &[Arc<Block>]) {
         self.storage.payments.extend(self.payments.take_changes());
+        self.payments.reorgs.save(&mut self.storage.protocols);
         self.storage.store(&mut self.cx, &self.sync.ledger, blocks);
     }
 

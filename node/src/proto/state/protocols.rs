@@ -15,7 +15,8 @@ impl State {
     }
 
     /// Restores what custom protocols have stored in an earlier run. Call it before [`State::start`](super::NodeBehavior::start).
-    pub fn restore_protocol_data(&mut self, data: ProtocolData) {
+    pub fn restore_protocol_data(&mut self, mut data: ProtocolData) {
+        self.payments.reorgs.restore(&mut data);
         self.protocols.restore(data);
     }
 
