@@ -7,7 +7,7 @@ use super::cluster::Cluster;
 use super::settings::RunSettings;
 use crate::limits::AGREEMENT_GRACE;
 use crate::measure::{ExpectationChecker, Outcome};
-use crate::preset::Plan;
+use crate::preset::{Plan, What};
 use crate::state::model::{ExpectationLine, FailureKind, RunFailure, Verdict};
 use std::time::Duration;
 
@@ -18,6 +18,8 @@ pub(super) struct Judge {
     phase: Phase,
     /// `None`: the expectations are never evaluated.
     planned_end: Option<Duration>,
+    /// How long it may be settling.
+    grace: Duration,
     after_verdict: AfterVerdict,
     /// After an error in a protocol, the nodes only seem to run. That's of use only on a dashboard, which says why.
     ends_on_error: bool,
@@ -59,7 +61,10 @@ enum Grading {
 
 impl Judge {
     pub(super) fn new(plan: &Plan, settings: &RunSettings) -> Self {
+        // The last payments need a block, however long that takes on this chain.
+        let awaits_block = plan.expectations.iter().any(|expectation| expectation.what == What::TransactionsMined);
         Self {
+            grace: if awaits_block { plan.settling_time() } else { AGREEMENT_GRACE },
             phase: Phase::Running,
             planned_end: settings.duration,
             after_verdict: AfterVerdict::of(settings),
@@ -90,7 +95,7 @@ impl Judge {
         let deadline = match self.phase {
             Phase::Settling { deadline, .. } => deadline,
             // The run waits while a node starts, so on a busy machine it can get here long after its planned end.
-            _ => end.max(cluster.elapsed()).saturating_add(AGREEMENT_GRACE),
+            _ => end.max(cluster.elapsed()).saturating_add(self.grace),
         };
         if end >= deadline || self.is_settled(&cluster.checker, now) {
             return true;

@@ -121,3 +121,21 @@ fn lost_payments_do_not_count_as_waiting_in_any_band_of_fees() {
     let waiting: u64 = checker.facts().fee_waits.bands.iter().map(|band| band.waiting).sum();
     assert!(waiting <= checker.facts().waiting_payments() && waiting < 15, "{waiting}");
 }
+
+#[test]
+fn last_payments_get_time_for_a_slow_block() {
+    let text = r#"
+title = "Slow blocks"
+about = "For tests."
+seed = 1
+duration = "10m"
+nodes = { count = 3, mining = { nodes = "n0", block_time = "3m", tries_per_second = 1 } }
+topology.kind = "line"
+traffic.transactions_per_second = 0.2
+expect = [{ what = "transactions-mined" }]
+"#;
+    for seed in 1..=3 {
+        let run = simulate(text, seed, Speed::FULL, Vec::new());
+        assert_eq!(run.checker.lines()[0].verdict, Verdict::Met, "seed {seed}");
+    }
+}
