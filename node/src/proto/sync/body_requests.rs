@@ -272,6 +272,7 @@ impl Synchronizer {
             return false;
         }
         let announced = peer.sync.knows_block(&id);
+        let is_tip = peer.sync.best_known == Some(id) || self.ledger.header(&id).is_none();
         self.end_request(cx, peers, &id, connection, 0);
         // A search asks every peer again and again, which must not slow down their other blocks.
         if (announced || !self.search.includes(&id))
@@ -283,8 +284,9 @@ impl Synchronizer {
         }
         self.note_refusal(id, connection, cx.now);
         self.note_gap(id, cx.now);
-        // Without an announcement this node only guessed from the peer's height that it has the block.
-        if announced {
+        // Without an announcement this node only guessed from the peer's height that it has the block. And even an honest peer can
+        // lack those below its tip: its disk may be busy, or it may have pruned or lost them.
+        if announced && is_tip {
             peers.penalize(cx, connection, Misbehavior::NotFound);
         }
         true
