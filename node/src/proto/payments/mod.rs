@@ -183,7 +183,12 @@ impl Payments {
             self.check(cx, id, &transaction, origin)?;
         }
         let replaced = mempool.with_nonce(&transaction.transfer.from, transaction.transfer.nonce).map(|(_, old)| *old);
-        mempool.insert_known(id, transaction, cx.now.as_millis())?;
+        if origin == Origin::Peer && transaction.transfer.nonce == mempool.next_nonce(&transaction.transfer.from) {
+            // Those beyond the gap that it fills mustn't claim its coins, or none of them would ever be mined.
+            mempool.restore(id, transaction, cx.now.as_millis())?;
+        } else {
+            mempool.insert_known(id, transaction, cx.now.as_millis())?;
+        }
         if let Some(replaced) = &replaced {
             self.follow_new(cx, replaced, PaymentStatus::Pending);
         }
