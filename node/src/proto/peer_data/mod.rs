@@ -157,6 +157,8 @@ pub(crate) struct HeadersRequest {
     pub(crate) at: Time,
     /// How long an answer may take. It grows while no other peer answers either.
     pub(crate) timeout: Duration,
+    /// Whether an answer was taken for that of an earlier check, which the peer may have ignored.
+    pub(crate) may_be_answered: bool,
 }
 
 /// When a peer is asked where its tip is.

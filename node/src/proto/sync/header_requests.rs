@@ -5,6 +5,7 @@
 //! waits for it, and asks the next one. While the node's own download fills its line, no peer counts as silent.
 
 use super::Synchronizer;
+use super::tip_checks::take_check;
 use crate::chain::{BlockId, Ledger};
 use crate::proto::context::Context;
 use crate::proto::limits::{ANSWER_TIMEOUT, HEADERS_PATIENCE, HEADERS_TRIPS, LONGEST_ANSWER_TIMEOUT};
@@ -118,6 +119,7 @@ impl Synchronizer {
         peer.sync.headers_request = Some(HeadersRequest {
             request,
             at: cx.now,
+            may_be_answered: false,
             timeout: ANSWER_TIMEOUT.max(cx.config.timing.shortest_request_timeout()),
         });
         let message = self.probe(peer, cx.now).unwrap_or(Message::GetHeaders { locator });
@@ -128,11 +130,12 @@ impl Synchronizer {
     }
 
     /// An answer has arrived, which ends the peer's request. It may also belong to one that the node has given up.
-    pub(super) fn end_headers_request(&mut self, peer: &mut Peer, now: Time) -> Asked {
-        if peer.sync.headers_request.take().is_none() && !peer.ping.take_unanswered() {
-            let Some(others) = peer.sync.check.unanswered.checked_sub(1) else { return Asked::Nothing };
-            peer.sync.check.unanswered = others;
+    pub(super) fn end_headers_request(&mut self, peer: &mut Peer, headers: usize, now: Time) -> Asked {
+        if take_check(peer, headers) {
             return Asked::Check;
+        }
+        if peer.sync.headers_request.take().is_none() && !peer.ping.take_unanswered() {
+            return Asked::Nothing;
         }
 
         peer.note_answer(now);
@@ -165,11 +168,17 @@ impl Synchronizer {
                 self.ask_another_peer(cx, peers, connection);
             }
             Delay::Unanswered => {
+                let is_excused = pending.may_be_answered;
+                if is_excused {
+                    peer.sync.check.unanswered = 0;
+                }
                 peer.sync.headers_request = None;
                 peer.sync.flow.stall();
                 peer.note_request(false);
                 self.end_claim(cx, peers, connection);
-                peers.on_request_timeout(cx, connection);
+                if !is_excused {
+                    peers.on_request_timeout(cx, connection);
+                }
                 self.schedule(cx, peers);
             }
         }

@@ -104,7 +104,7 @@ impl Synchronizer {
     ) {
         let Some(peer) = peers.get_mut(&connection) else { return };
         let occasion = if answer {
-            match self.end_headers_request(peer, cx.now) {
+            match self.end_headers_request(peer, headers.len(), cx.now) {
                 Asked::Nothing => return peers.penalize(cx, connection, Misbehavior::LateAnswer),
                 Asked::Probe => return self.on_probed(cx, peers, connection, headers),
                 Asked::Check if headers.is_empty() => return,

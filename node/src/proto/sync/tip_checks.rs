@@ -6,7 +6,7 @@
 //! | The height in the pong | Check |
 //! |---|---|
 //! | has changed, and isn't above the node's own | none, because the peer is following the chain |
-//! | isn't that of a block that the peer is known to have | at once, and then with back-off |
+//! | is neither the node's own nor that of a block that the peer is known to have | at once, and then with back-off |
 //! | is any other, or is missing | after a long time, because a chain of any height can have more work |
 //!
 //! Nothing waits for the answer, and a peer that sends none isn't penalized.
@@ -65,12 +65,27 @@ impl Synchronizer {
         let sync = &peer.sync;
         let is_asked = sync.headers_request.is_some() || sync.is_due_for_headers || Self::claims_better_chain(peer, &self.ledger);
         let is_refused = sync.side != Side::Same && sync.refused.is_some();
-        is_asked || is_refused || self.is_paused || self.is_behind(now, 0)
+        let is_downloading = self.is_behind(now, 0) || self.is_catching_up() && !self.requests.is_empty();
+        is_asked || is_refused || is_downloading || self.is_paused
     }
 
-    /// The block at this height that a peer is known to have.
+    /// The block at this height that a peer is known to have, or else the node's own tip if it's there.
     fn block_of_peer(&self, peer: &Peer, height: u64) -> Option<BlockId> {
         let proven = peer.sync.best_known.filter(|best| self.ledger.header(best).is_some_and(|header| header.height == height));
-        proven.or_else(|| self.ledger.at_height(height).filter(|id| peer.sync.knows_block(id)))
+        proven.or_else(|| self.ledger.at_height(height).filter(|id| height == self.ledger.height() || peer.sync.knows_block(id)))
     }
+}
+
+/// Whether an answer with this many headers belongs to a check. Answers arrive in order, and no check follows a pending request.
+pub(super) fn take_check(peer: &mut Peer, headers: usize) -> bool {
+    let is_too_long = headers > 1 && peer.capabilities.has(Capabilities::RANGES);
+    if peer.sync.check.unanswered == 0 || is_too_long {
+        return false;
+    }
+
+    peer.sync.check.unanswered -= 1;
+    if let Some(request) = &mut peer.sync.headers_request {
+        request.may_be_answered = true;
+    }
+    true
 }

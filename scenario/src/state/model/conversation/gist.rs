@@ -85,7 +85,8 @@ fn subject(fields: &[Field]) -> Option<Subject> {
                 return Some(Subject::Blocks(header.height, last));
             }
             (Value::Block(id), Some(_)) if field.depth == 1 => return Some(Subject::After(*id)),
-            (Value::Block(id), None) if field.depth == 0 => return Some(Subject::Block(*id)),
+            // An id of zeros stands for no block.
+            (Value::Block(id), None) if field.depth == 0 && *id != BlockId::default() => return Some(Subject::Block(*id)),
             (Value::Transfer(transfer), Some(1)) => return Some(Subject::Payment(*transfer)),
             (Value::Number(height), None) if field.name == "height" => return Some(Subject::Other(format!("height {height}"))),
             _ => {}
