@@ -7,7 +7,7 @@
 use super::address_book::{AddressBook, ConnectionEnd, Source};
 use super::exchange::announce;
 use super::{Discovery, Exposure};
-use crate::chain::{BlockId, Ledger, NodeId};
+use crate::chain::{Ledger, NodeId};
 use crate::proto::context::Context;
 use crate::proto::counters::Metric;
 use crate::proto::dials::DialPurpose;
@@ -18,7 +18,7 @@ use crate::proto::scope::{canonical, group};
 use crate::proto::timers::Timer;
 use crate::proto::{ConnectionId, DialError, Direction, DisconnectReason, Event, NatTraversal, Time};
 use crate::small_set::SmallSet;
-use crate::wire::{Capabilities, GoodbyeReason};
+use crate::wire::{Capabilities, GoodbyeReason, Hello};
 use std::net::{IpAddr, SocketAddr};
 use std::time::Duration;
 
@@ -302,12 +302,12 @@ impl Discovery {
         peers: &mut Peers,
         ledger: &Ledger,
         connection: ConnectionId,
-        tip: &BlockId,
+        hello: &Hello,
     ) {
         let Some(peer) = peers.get_mut(&connection) else { return };
         peer.set_ready(cx.now);
         let address = peer.address;
-        self.consider_extra_peer(cx, peers, ledger, address, tip);
+        self.consider_extra_peer(cx, peers, ledger, address, hello);
 
         self.book.answered(address, cx.now);
         cx.metrics.count(Metric::FeelersAnswered);

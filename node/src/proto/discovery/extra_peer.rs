@@ -13,14 +13,15 @@
 
 use super::Discovery;
 use super::address_book::{AddressBook, Wanted};
-use crate::chain::{BlockId, Ledger};
+use crate::chain::Ledger;
 use crate::proto::context::Context;
-use crate::proto::limits::{CLAIM_TIMEOUT, EXTRA_PEER_TRIAL, MAINTENANCE, RECENT_BLOCK_TIMES};
+use crate::proto::limits::{CLAIM_TIMEOUT, EXTRA_PEER_TRIAL, MAINTENANCE, RECENT_BLOCK_TIMES, STALLED_BLOCK_TIMES, STEADY_LAG};
 use crate::proto::peer_data::Credibility;
 use crate::proto::peers::{Peer, Peers};
 use crate::proto::scope::group;
 use crate::proto::timers::Timer;
 use crate::proto::{Config, ConnectionId, DisconnectReason, Time};
+use crate::wire::Hello;
 use std::net::SocketAddr;
 use std::time::Duration;
 
@@ -104,7 +105,7 @@ impl ExtraPeer {
 }
 
 impl Discovery {
-    /// A feeler has been told the tip of the node at an address. If that or its return is a sign of a split, it's dialed once the feeler
+    /// A feeler has the Hello of the node at an address. If its tip or its return is a sign of a split, it's dialed once the feeler
     /// has ended.
     pub(super) fn consider_extra_peer(
         &mut self,
@@ -112,7 +113,7 @@ impl Discovery {
         peers: &Peers,
         ledger: &Ledger,
         address: SocketAddr,
-        tip: &BlockId,
+        hello: &Hello,
     ) {
         let extra = &mut self.extra;
         if extra.trial.is_some() || !chooses_peers(&cx.config) || !extra.keeps_groups(peers, address) {
@@ -121,7 +122,7 @@ impl Discovery {
 
         let sign = if self.book.was_unreachable(&address, extra.swapped) && extra.incumbent(peers).is_some() {
             Sign::Return
-        } else if ledger.header(tip).is_none() {
+        } else if has_other_chain(cx, ledger, hello) {
             Sign::UnknownTip(ledger.tip().work)
         } else {
             return;
@@ -155,6 +156,14 @@ impl Discovery {
             peers.disconnect(cx, connection, DisconnectReason::Evicted);
         }
     }
+}
+
+/// While the chain grows, an unknown tip near the node's own is usually just a block that is still spreading.
+fn has_other_chain(cx: &Context, ledger: &Ledger, hello: &Hello) -> bool {
+    let tip = ledger.tip();
+    let stall = ledger.spec().block_time_ms.saturating_mul(STALLED_BLOCK_TIMES.into());
+    let may_be_news = hello.height.abs_diff(tip.height) <= STEADY_LAG && cx.clock().saturating_sub(tip.time) < stall;
+    ledger.header(&hello.tip).is_none() && !may_be_news
 }
 
 fn chooses_peers(config: &Config) -> bool {

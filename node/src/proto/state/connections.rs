@@ -186,7 +186,7 @@ impl State {
                 match purpose {
                     Purpose::OutboundQuery => discovery.on_query_ready(cx, peers, connection, hello),
                     Purpose::Check => self.traversal.on_check_ready(cx, peers, discovery, connection),
-                    Purpose::Feeler => discovery.on_feeler_ready(cx, peers, &self.sync.ledger, connection, &hello.tip),
+                    Purpose::Feeler => discovery.on_feeler_ready(cx, peers, &self.sync.ledger, connection, hello),
                     Purpose::Peer | Purpose::InboundQuery => {
                         discovery.on_observed_ip(cx, peers, connection, *seen);
                         self.on_ready(connection, hello, version);

@@ -100,18 +100,21 @@ fn bootstrap_address_is_kept_and_failing_address_removed() {
 }
 
 #[test]
-fn mostly_answering_address_is_kept_longer() {
+fn mostly_answering_address_is_passed_on_longer() {
     let mut book = book(&[], AddressScope::Any);
     book.learn(&origin(1), local(2), None, NOW, NOW);
     for _ in 0..3 {
         reach(&mut book, local(2), NOW);
     }
-    let misses = (1..100).find(|n| miss(&mut book, local(2), NOW + LAB.redial.1 * *n).is_none());
+    let misses = (1..100).find(|n| {
+        miss(&mut book, local(2), NOW + LAB.redial.1 * *n);
+        book.known_at(&local(2)).is_none()
+    });
     assert_eq!(misses, Some(8), "3 of 11 are below 0.3, 3 of 10 are not");
 }
 
 #[test]
-fn answering_address_is_kept_during_a_restart() {
+fn answering_address_is_kept_until_it_is_stale() {
     let mut book = book(&[], AddressScope::Any);
     book.learn(&origin(1), local(2), None, NOW, NOW);
     reach(&mut book, local(2), NOW);
@@ -119,7 +122,12 @@ fn answering_address_is_kept_during_a_restart() {
         assert!(miss(&mut book, local(2), NOW + LAB.redial.1 * n / 5).is_some(), "{n}");
     }
     assert_eq!(book.entries[&local(2)].attempts, 4, "three of fifteen failures count");
-    assert!(miss(&mut book, local(2), NOW + LAB.redial.1 * 3).is_none(), "it is removed in the end");
+
+    for n in 3..100 {
+        assert!(miss(&mut book, local(2), NOW + LAB.redial.1 * n).is_some(), "{n}");
+    }
+    book.drop_stale(NOW + STALE_TRIED + LAB.redial.1);
+    assert_eq!(book.len(), 0);
 }
 
 #[test]
