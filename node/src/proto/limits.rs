@@ -257,8 +257,8 @@ pub const SEEN_TIME: Duration = Duration::from_secs(300);
 
 /// Limit of transactions requested from one peer. Further ones wait, unless another peer sends them first.
 pub const TRANSACTIONS_IN_FLIGHT: usize = 100;
-/// Announced transactions that wait for each peer: 160 kB. Polls bring back any beyond that.
-pub(super) const OFFERED_TRANSACTIONS: usize = 5_000;
+/// Announced transactions that wait for each peer: 128 KiB. Polls bring back any beyond that.
+pub(super) const OFFERED_TRANSACTIONS: usize = 4_096;
 /// Rejected transactions whose reasons are looked at after each block. Older ones can be fetched again at once.
 pub(super) const REJECTIONS: usize = 2_000;
 /// A node polls one mempool in this many ping intervals, which adds little to the pings of all its peers.

@@ -75,6 +75,9 @@ impl Relay {
                 wanted.push(id);
             }
         }
+        if peer.relay.offered.is_empty() {
+            peer.relay.offered.shrink_to_fit();
+        }
         send_request(cx, peers, connection, wanted);
     }
 
