@@ -31,6 +31,7 @@ mod outbound;
 mod payments;
 mod pings;
 mod query_connections;
+mod repairs;
 mod slots;
 mod tips;
 mod traversal;

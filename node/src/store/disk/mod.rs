@@ -129,9 +129,9 @@ impl DiskStore {
                     return Err(StoreError::Damaged(format!("the transactions of block {} do not match its header", id.short())));
                 }
                 Some(_) => checked.blocks += 1,
+                None if header.height < stored.first_block => checked.missing += 1,
                 // Pruning removes the blocks of all branches, but only the main chain is fetched again.
                 None if !is_on_main => {}
-                None if header.height < stored.first_block => checked.missing += 1,
                 None => holes += 1,
             }
             progress(position + 1, stored.headers.len());

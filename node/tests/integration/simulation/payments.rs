@@ -94,6 +94,7 @@ fn kept_payment_is_announced_again_at_growing_intervals() {
     net.add(fixed(&[0], false));
     net.sim.run_for(SECOND);
     run(&mut net, 0, Command::Ignore([keys(1).node_id()].into()));
+    run(&mut net, 0, Command::PauseSync(true));
     let payer = keys(100);
     run(&mut net, 1, Command::Transfer { to: payer.account_id(), amount: 100, fee: 1 });
     run(&mut net, 1, Command::MineBlock);

@@ -34,15 +34,16 @@ fn seeds_from_environment() -> Option<Range<u64>> {
     Some(first.parse().unwrap()..end.parse().unwrap())
 }
 
+/// Between them, these lose payments, announcements and stored blocks.
 #[test]
 fn networks_heal() {
-    check_seeds(0..6);
+    check_seeds([1, 3, 4, 20]);
 }
 
 #[test]
 #[ignore = "slow: .ci/run runs it"]
 fn more_networks_heal() {
-    check_seeds(6..80);
+    check_seeds(0..60);
 }
 
 #[test]

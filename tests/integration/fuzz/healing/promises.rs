@@ -26,20 +26,31 @@ pub(super) struct Promises {
     core: Vec<u32>,
     /// The work of the best chain in the core when the faults ended.
     work: u128,
-    /// Each with the node that answers for it.
-    payments: Vec<(u32, Transfer)>,
+    /// The greatest height then. Later blocks can be on their way to a slow disk.
+    height: u64,
+    /// The payments of users, each with the node that has acknowledged it.
+    acknowledged: Vec<(u32, Transfer)>,
+    /// The payments in the mempools when the faults ended.
+    pooled: Vec<(u32, Transfer)>,
 }
 
 impl Promises {
-    /// Besides the payments that users were promised, the core answers for all that it has in a mempool now.
-    pub(super) fn new(player: &Player, core: Vec<u32>, mut payments: Vec<(u32, Transfer)>) -> Self {
+    pub(super) fn new(player: &Player, core: Vec<u32>, acknowledged: Vec<(u32, Transfer)>) -> Self {
+        let mut pooled = Vec::new();
         let mut work = 0;
+        let mut height = 0;
         for &node in &core {
             let state = state_of(player, node);
             work = work.max(state.ledger().tip().work);
-            payments.extend(state.mempool().transactions().map(|transaction| (node, transaction.transfer)));
+            height = height.max(state.ledger().tip().height);
+            pooled.extend(state.mempool().transactions().map(|transaction| (node, transaction.transfer)));
         }
-        Self { core, work, payments }
+        Self { core, work, height, acknowledged, pooled }
+    }
+
+    /// A mempool drops what a reorg makes unaffordable. Only a user's payment comes back if its payer gets coins again.
+    pub(super) fn excuse(&mut self, dropped: &[Transfer]) {
+        self.pooled.retain(|(_, transfer)| !dropped.contains(transfer));
     }
 
     pub(super) fn check_chain(&self, player: &Player) -> Result<(), Broken> {
@@ -51,9 +62,9 @@ impl Promises {
 
     pub(super) fn check_all(&self, player: &Player) -> Result<(), Broken> {
         self.check_chain(player)?;
-        self.check_agreement(player)?;
         self.check_payments(player)?;
-        self.check_stores(player)
+        self.check_stores(player)?;
+        self.check_agreement(player)
     }
 
     fn check_agreement(&self, player: &Player) -> Result<(), Broken> {
@@ -67,7 +78,7 @@ impl Promises {
     /// A payment with a lower nonce is mined or replaced, and one with a higher nonce isn't valid.
     fn check_payments(&self, player: &Player) -> Result<(), Broken> {
         let accounts = state_of(player, self.core[0]).ledger().state();
-        for &(node, transfer) in &self.payments {
+        for &(node, transfer) in self.acknowledged.iter().chain(&self.pooled) {
             let payer = accounts.get(&transfer.from).unwrap_or_default();
             if payer.nonce == transfer.nonce && payer.balance >= transfer.cost().unwrap() {
                 return Err(Broken::Payment { node, transfer });
@@ -79,7 +90,7 @@ impl Promises {
     fn check_stores(&self, player: &Player) -> Result<(), Broken> {
         for &node in &self.core {
             let ledger = state_of(player, node).ledger();
-            for height in 1..=ledger.tip().height {
+            for height in 1..=self.height.min(ledger.tip().height) {
                 if player.store(node).block(&ledger.at_height(height).unwrap()).unwrap().is_none() {
                     return Err(Broken::Store { node, height });
                 }

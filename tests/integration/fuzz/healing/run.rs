@@ -6,8 +6,8 @@ use crate::fuzz::check::Player;
 use rand::rngs::ChaCha8Rng;
 use rand::{RngExt, SeedableRng};
 use rumormill_node::chain::limits::BODIES_AT_START;
-use rumormill_node::chain::{NodeId, Transfer, TxId};
-use rumormill_node::proto::{Command, DisconnectReason, Event, NodeEvent};
+use rumormill_node::chain::{NodeId, PaymentStatus, Transfer, TxId};
+use rumormill_node::proto::{Command, DisconnectReason, Event, NodeEvent, Time};
 use rumormill_node::store::Store;
 use rumormill_scenario::NodeFactory;
 use std::collections::{BTreeMap, BTreeSet};
@@ -30,18 +30,18 @@ pub(super) fn play(trial: &Trial) -> Result<Duration, Broken> {
     }
 
     run.player.stop_traffic();
-    let promises = Promises::new(&run.player, trial.core.clone().collect(), run.acknowledged.values().copied().collect());
+    let mut promises = Promises::new(&run.player, trial.core.clone().collect(), run.acknowledged.values().copied().collect());
     if trial.pauses_mining {
         let miners: Vec<_> = trial.core.clone().map(|node| (node, state_of(&run.player, node).mining())).collect();
         for (node, _) in &miners {
             run.player.command(*node, Command::Mine(None));
         }
-        run.wait_for(|player| promises.check_chain(player))?;
+        run.wait_for(&mut promises, Promises::check_chain)?;
         for (node, mining) in miners {
             run.player.command(node, Command::Mine(mining));
         }
     }
-    run.wait_for(|player| promises.check_all(player))?;
+    run.wait_for(&mut promises, Promises::check_all)?;
     Ok(run.now - trial.duration)
 }
 
@@ -53,6 +53,8 @@ struct Run<'a> {
     rng: ChaCha8Rng,
     now: Duration,
     acknowledged: BTreeMap<TxId, (u32, Transfer)>,
+    last_reorg: Time,
+    dropped_by_reorgs: Vec<Transfer>,
 }
 
 impl<'a> Run<'a> {
@@ -66,14 +68,30 @@ impl<'a> Run<'a> {
         let simulation = player.simulation_mut();
         simulation.set_threads(1);
         simulation.set_event_filter(Arc::new(|event| {
-            matches!(event.event, Event::Banned { .. } | Event::Disconnected { .. } | Event::Reorg { .. })
+            matches!(
+                event.event,
+                Event::Banned { .. }
+                    | Event::Disconnected { .. }
+                    | Event::Reorg { .. }
+                    | Event::Payment { status: PaymentStatus::Dropped, .. }
+            )
         }));
         for (node, quirks) in trial.quirks.iter().enumerate() {
             simulation.set_disk_latency(node, quirks.disk_latency);
         }
 
         let rng = ChaCha8Rng::seed_from_u64(trial.preset.seed);
-        Self { trial, player, events, ids: factory.ids, rng, now: Duration::ZERO, acknowledged: BTreeMap::new() }
+        Self {
+            trial,
+            player,
+            events,
+            ids: factory.ids,
+            rng,
+            now: Duration::ZERO,
+            acknowledged: BTreeMap::new(),
+            last_reorg: Time::default(),
+            dropped_by_reorgs: Vec::new(),
+        }
     }
 
     /// A user pays a little. Now and then, a node spends nearly all that it has instead, which depends on its latest blocks.
@@ -101,10 +119,12 @@ impl<'a> Run<'a> {
         }
     }
 
-    fn wait_for(&mut self, check: impl Fn(&Player) -> Result<(), Broken>) -> Result<(), Broken> {
+    fn wait_for(&mut self, promises: &mut Promises, check: fn(&Promises, &Player) -> Result<(), Broken>) -> Result<(), Broken> {
         loop {
             self.advance()?;
-            let result = check(&self.player);
+            promises.excuse(&self.dropped_by_reorgs);
+            let result = check(promises, &self.player);
+
             if result.is_ok() || self.now >= self.trial.duration + self.trial.healing_time() {
                 return result;
             }
@@ -140,14 +160,21 @@ impl<'a> Run<'a> {
         }
     }
 
-    fn on_event(&mut self, NodeEvent { node, event, .. }: NodeEvent) -> Result<(), Broken> {
+    fn on_event(&mut self, NodeEvent { at, node, event }: NodeEvent) -> Result<(), Broken> {
         match event {
             Event::Banned { reason, .. } => Err(Broken::Ban { node, reason: reason.to_string() }),
             Event::Disconnected { reason: reason @ DisconnectReason::LowReputation(_), .. } => {
                 Err(Broken::Ban { node, reason: reason.to_string() })
             }
-            Event::Reorg { depth, .. } if depth > BODIES_AT_START => {
-                self.on_deep_reorg(node);
+            Event::Reorg { depth, .. } => {
+                self.last_reorg = at;
+                if depth > BODIES_AT_START {
+                    self.on_deep_reorg(node);
+                }
+                Ok(())
+            }
+            Event::Payment { transfer, .. } if at == self.last_reorg => {
+                self.dropped_by_reorgs.push(transfer);
                 Ok(())
             }
             _ => Ok(()),

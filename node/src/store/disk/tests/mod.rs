@@ -76,6 +76,21 @@ fn chain_can_start_from_a_snapshot_and_get_its_old_blocks_later() {
 }
 
 #[test]
+fn only_a_hole_in_the_main_chain_is_damage() {
+    let directory = tempfile::tempdir().unwrap();
+    let mut chain = Chain::new();
+    let side = chain.fork(5).block();
+    let mut store = open(directory.path());
+    store.commit(&Batch { headers: vec![side.header], ..chain.batch_of(3) }).unwrap();
+    assert_eq!(store.check(|_, _| {}).unwrap().blocks, 3);
+
+    let lost = chain.block();
+    store.commit(&Batch { headers: vec![lost.header], ..chain.batch() }).unwrap();
+    assert_eq!(store.missing_blocks(2).unwrap(), [lost.id()]);
+    assert!(store.check(|_, _| {}).unwrap_err().to_string().contains("missing 1 of its blocks"));
+}
+
+#[test]
 fn newer_snapshot_replaces_the_stored_one() {
     let directory = tempfile::tempdir().unwrap();
     let mut chain = Chain::new();
