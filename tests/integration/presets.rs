@@ -16,11 +16,11 @@ const CALM_AFTER_CHAOS: &str = "expect = [{ what = 'connected', at_least = 2, fr
 
 /// These notice a change that alters what the nodes do, or when. If yours is meant to, pin the new hashes in the same commit.
 const TRACE_HASHES: [(&str, &str); 5] = [
-    ("hello", "f046b9f20e62ab507217fadc3deb84b5893d4c229ab84c929a747d80c4ab7814"),
-    ("partition-heal", "e026485b855c6fd2586999a63157eb18a35c986f592ce9d72d76cadc9e26827a"),
-    ("double-spend", "a20fbc41db4524fbed48b7772bde361d9b39d08176a703e63fa91fdb457f121f"),
-    ("churn", "432b59e6ddacbed0607ffdd9aab94ea48d68e4dc74065218535c212db35cf002"),
-    ("chaos", "c84111723641a7e2b9f536c11edef3b11f0aaa24fcc05462effaabf3efc647d1"),
+    ("hello", "d7bbbdc298e24f4dec63bf6e15b6be5201ce19c7d3bbd2f587dac5aca1721b0e"),
+    ("partition-heal", "9a8f2931df87b32955bf9bbb644899d4a7379d16efc0db91bcb7cc6d8295ca99"),
+    ("double-spend", "924e33a8dbe7ed3cf5a533c8759439f4222cf8c1a1f1dfdf56d9703feff41c03"),
+    ("churn", "ddda9a8fd759836677af1c3cc879d8e146a423922bf7bc5f951e8dcbab731482"),
+    ("chaos", "cd59db0f643e300dc2c9dd4c26d0cd833dfaf871ef6e52aade14c047193a2399"),
 ];
 
 /// Other math libraries give other runs.
