@@ -13,6 +13,7 @@ mod echoes;
 mod event_lines;
 mod failed_dials;
 pub(super) mod feed;
+mod feelers;
 pub(super) mod incidents;
 mod labels;
 mod recent_events;

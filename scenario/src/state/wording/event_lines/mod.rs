@@ -34,6 +34,7 @@ mod json;
 mod syncs;
 
 use super::failed_dials::FailedDials;
+use super::feelers::Feelers;
 use super::labels::{describe, usual_level};
 use crate::preset::Scene;
 use crate::state::model::{FailureKind, LogLevel};
@@ -129,6 +130,7 @@ pub struct Lines<W> {
     peers: BTreeMap<(u32, ConnectionId), NodeId>,
     syncs: Syncs,
     dials: FailedDials,
+    feelers: Feelers,
     /// Columns of the terminal, if the progress of a synchronization is drawn as a bar.
     bar_columns: Option<usize>,
     /// The node whose bar is in the last line.
@@ -157,6 +159,7 @@ impl<W: Write> Lines<W> {
             peers: BTreeMap::new(),
             syncs: Syncs::default(),
             dials: FailedDials::default(),
+            feelers: Feelers::default(),
             bar_columns: None,
             bar: None,
             gap: Gap::default(),
@@ -236,7 +239,9 @@ impl<W: Write> Lines<W> {
 
     /// The text line of an event without a line feed; `None` if it is not printed.
     fn event_text(&mut self, event: &NodeEvent) -> Option<String> {
-        if self.dials.is_repeat(event.at, event.node, &event.event) && !self.prints(LogLevel::Debug) {
+        let is_repeat = self.dials.is_repeat(event.at, event.node, &event.event);
+        let is_of_feeler = self.feelers.is_of_feeler(event.node, &event.event);
+        if (is_repeat || is_of_feeler) && !self.prints(LogLevel::Debug) {
             return None;
         }
 
