@@ -81,6 +81,7 @@ impl<K: Ord, V> SmallMap<K, V> {
         }
     }
 
+    #[inline]
     fn position<Q: Ord + ?Sized>(&self, key: &Q) -> Option<usize>
     where
         K: Borrow<Q>,

@@ -26,8 +26,8 @@ pub(super) struct Polls {
     last_turn: Time,
     /// When the next peer has its turn.
     next_turn: Time,
-    /// From when on the answers of peers reflect the last block.
-    fresh_from: Time,
+    /// From when on the answers of peers reflect the last block; `None` until a poll is owed.
+    fresh_from: Option<Time>,
 }
 
 impl Polls {
@@ -36,7 +36,7 @@ impl Polls {
     }
 
     fn is_owed(&self, peer: &Peer, now: Time) -> bool {
-        peer.relay.owed_polls > 0 && peer.relay.polled < self.fresh_from && self.fresh_from <= now
+        peer.relay.owed_polls > 0 && self.fresh_from.is_some_and(|from| peer.relay.polled < from && from <= now)
     }
 }
 
@@ -44,6 +44,10 @@ impl Relay {
     /// Polls the peer that is due, if there is one.
     pub(crate) fn poll_due(&mut self, cx: &mut Context, peers: &mut Peers) {
         let polls = &self.polls;
+        if cx.now < polls.next_turn && polls.fresh_from.is_none() {
+            return;
+        }
+
         let due = peers.ready().filter(|(_, peer)| polls.has_turn(peer, cx.now) || polls.is_owed(peer, cx.now));
         let able = due.filter(|(_, peer)| can_poll(peer, cx.now));
         if let Some((&connection, _)) = able.min_by_key(|(_, peer)| last_listing(peer)) {
@@ -67,9 +71,9 @@ impl Relay {
 
     /// There is a new block, after which peers list other transactions.
     pub(super) fn poll_after_block(&mut self, cx: &mut Context, peers: &Peers) {
-        if self.polls.fresh_from <= cx.now && peers.values().any(|peer| peer.relay.owed_polls > 0) {
-            self.polls.fresh_from = cx.now + MEMPOOL_ANSWER;
-            cx.timers.set(self.polls.fresh_from, Timer::Poll);
+        if self.polls.fresh_from.is_none_or(|from| from <= cx.now) && peers.values().any(|peer| peer.relay.owed_polls > 0) {
+            self.polls.fresh_from = Some(cx.now + MEMPOOL_ANSWER);
+            cx.set_timer(MEMPOOL_ANSWER, Timer::Poll);
         }
     }
 

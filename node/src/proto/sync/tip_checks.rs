@@ -31,17 +31,23 @@ impl Synchronizer {
             check.quiet_since = cx.now;
             return;
         }
+
+        let (shortest, longest) = TIP_CHECK;
+        let stall = Duration::from_millis(self.ledger.spec().block_time_ms).saturating_mul(STALLED_BLOCK_TIMES);
+        let is_long_quiet = cx.now.since(check.quiet_since) >= stall.max(longest);
+        // Nearly all other pongs end here, without a search.
+        if height == Some(self.ledger.height()) && check.pause.is_zero() && !is_long_quiet {
+            return;
+        }
         if cx.now < check.next || self.has_other_business(peer, cx.now) || cx.config.ignored.contains(&peer.id) {
             return;
         }
 
-        let (shortest, longest) = TIP_CHECK;
         let known_tip = height.and_then(|height| self.block_of_peer(peer, height));
         let check = &mut peer.sync.check;
         if known_tip.is_some() || height.is_none() {
             check.pause = Duration::ZERO;
-            let stall = Duration::from_millis(self.ledger.spec().block_time_ms).saturating_mul(STALLED_BLOCK_TIMES);
-            if cx.now.since(check.quiet_since) < stall.max(longest) {
+            if !is_long_quiet {
                 return;
             }
         }
