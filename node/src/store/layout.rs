@@ -11,7 +11,7 @@
 //! | `protocols` | name of a custom protocol, key | first 8 bytes of the value's SHA-256, value |
 //!
 //! Format 1 has no `first-block` and no snapshot. The tables `payments` and `protocols` and the key `final` are optional in both formats, and
-//! versions without them leave them alone.
+//! versions without them leave them alone. In `protocols`, the empty name holds the node's own record of unfinished reorgs.
 //!
 //! Headers and blocks are encoded by bincode, as on the wire. Everything is verified when it is read: a header against the id in
 //! its key, a block against its checksum and id, the accounts against the state root of the tip.
