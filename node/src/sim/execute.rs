@@ -61,7 +61,7 @@ impl Host {
                         cx.worker.answers.push_back(Input::Shortened { connection, message: Arc::clone(&message) });
                     }
                     let (bytes, message) = brief.map_or((bytes, &message), |(bytes, message)| (*bytes, message));
-                    let payload = Payload::message(message, bytes);
+                    let payload = Payload::message(message, bytes, priority);
                     if let Err(OutboxFull) = self.send(connection, payload, priority, cx) {
                         self.disconnect(connection, DisconnectReason::OutboxFull, false, cx);
                     }
@@ -73,7 +73,7 @@ impl Host {
                 let bytes = append(&message, &mut cx.worker.encoded);
                 self.trace(cx.now, "datagram", to.0);
                 self.trace.write(&cx.worker.encoded);
-                let (copies, is_cut) = self.send_datagram(to, &Payload::message(&message, bytes), cx);
+                let (copies, is_cut) = self.send_datagram(to, &Payload::message(&message, bytes, message.kind().priority()), cx);
                 return MessageStep::of_datagram(traced, copies, is_cut).into_iter().for_each(|event| self.report(event, cx));
             }
             Output::Close { connection, reason: CloseReason::Graceful(reason) } => {

@@ -12,7 +12,7 @@ const LAST_HANDSHAKE_BYTES: usize = 180;
 #[derive(Clone)]
 pub(super) enum Payload {
     /// A message with the size of its frame, and how many bytes of it were sent before, in other chunks.
-    Message { message: Arc<Message>, bytes: u32, before: u32 },
+    Message { message: Arc<Message>, bytes: u32, before: u32, priority: Priority },
     /// A chunk of a message, except the last, with its size.
     Chunk(u32),
     /// The dialer's last message of the transport's handshake.
@@ -22,8 +22,8 @@ pub(super) enum Payload {
 }
 
 impl Payload {
-    pub(super) fn message(message: &Arc<Message>, bytes: usize) -> Self {
-        Self::Message { message: Arc::clone(message), bytes: clamped(bytes), before: 0 }
+    pub(super) fn message(message: &Arc<Message>, bytes: usize, priority: Priority) -> Self {
+        Self::Message { message: Arc::clone(message), bytes: clamped(bytes), before: 0, priority }
     }
 
     pub(super) fn chunk(bytes: usize) -> Self {
@@ -48,7 +48,7 @@ impl Payload {
     /// How urgent it is. Chunks of a message stay in order.
     pub(super) fn priority(&self) -> Priority {
         match self {
-            Self::Message { message, before: 0, .. } => message.kind().priority(),
+            Self::Message { priority, before: 0, .. } => *priority,
             Self::LastHandshake => Priority::Critical,
             Self::Message { .. } | Self::Chunk(_) | Self::End(_) => Priority::Low,
         }
@@ -257,7 +257,9 @@ impl SimLink {
         }
         let payload = match chunk.message {
             _ if !chunk.is_last => Payload::chunk(chunk.range.len()),
-            Payload::Message { message, bytes, .. } => Payload::Message { message, bytes, before: clamped(chunk.range.start) },
+            Payload::Message { message, bytes, priority, .. } => {
+                Payload::Message { message, bytes, priority, before: clamped(chunk.range.start) }
+            }
             payload => payload,
         };
         Some(Sent::Arrives(sent.arrives, payload))
