@@ -220,7 +220,7 @@ pub(super) fn generate(seed: u64) -> Scenario {
             let fault = Fault::Link { change, from: Selection::All, to: Selection::All, one_way: false };
             Scenario { timeline: vec![entry(5, fault, Some(120))], duration: 130 * SECOND, ..network(calm, 4, rng) }
         }
-        Situation::Bans => Scenario { duration: 20 * SECOND, ..mesh(calm, rng.random_range(3..=5), rng) },
+        Situation::Bans => Scenario { duration: 20 * SECOND, links: near(), ..mesh(calm, rng.random_range(3..=5), rng) },
         Situation::RollingRestart => {
             let restarts = (0..4).map(|node| entry(10 + 15 * node, Fault::Leave(Selection::of_nodes([node])), Some(2)));
             Scenario { timeline: restarts.collect(), duration: 60 * SECOND, links: near(), ..mesh(calm, 4, rng) }
