@@ -6,6 +6,7 @@
 pub mod bench;
 pub mod chain;
 pub mod gateway;
+pub mod gossip;
 pub mod nodes;
 pub mod raw_peer;
 pub mod vectors;
