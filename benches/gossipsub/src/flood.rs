@@ -1,7 +1,8 @@
 //! A bare flood: each node forwards a new message to all neighbors but the one it came from.
 
 use crate::deliveries::{Deliveries, id};
-use crate::{Graph, Publish, Result};
+use crate::network::Network;
+use crate::{Publish, Result};
 use snow::{Builder, StatelessTransportState};
 use std::collections::HashSet;
 use std::net::Ipv4Addr;
@@ -111,16 +112,14 @@ async fn connect(listener: &TcpListener) -> Result<[(TcpStream, StatelessTranspo
     Ok([(dialed, initiator.into_stateless_transport_mode()?), (accepted, responder.into_stateless_transport_mode()?)])
 }
 
-/// Connects the nodes and starts them.
-pub async fn start(graph: &Graph, deliveries: &Arc<Deliveries>) -> Result<Vec<Publish>> {
+/// Connects the nodes directly, whatever the delays of their links, and starts them.
+pub async fn start(network: &Network, deliveries: &Arc<Deliveries>) -> Result<Vec<Publish>> {
     let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).await?;
-    let mut connections: Vec<_> = graph.iter().map(|_| Vec::new()).collect();
-    for (index, dialed) in graph.iter().enumerate() {
-        for peer in dialed {
-            let [dialer, acceptor] = connect(&listener).await?;
-            connections[index].push(dialer);
-            connections[*peer].push(acceptor);
-        }
+    let mut connections: Vec<_> = (0..network.nodes).map(|_| Vec::new()).collect();
+    for link in &network.links {
+        let [dialer, acceptor] = connect(&listener).await?;
+        connections[link.dialer].push(dialer);
+        connections[link.listener].push(acceptor);
     }
     let mut publish = Vec::new();
     for (index, connections) in connections.into_iter().enumerate() {

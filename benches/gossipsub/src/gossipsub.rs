@@ -1,12 +1,15 @@
 //! libp2p's gossipsub over TCP, Noise and yamux.
 
 use crate::deliveries::{Deliveries, id};
-use crate::{Graph, LARGE_BYTES, Publish, Result, degree};
+use crate::network::Network;
+use crate::{LARGE_BYTES, Publish, Result};
 use libp2p::futures::StreamExt;
 use libp2p::gossipsub::{Behaviour, ConfigBuilder, Event, IdentTopic, MessageAuthenticity, MessageId, ValidationMode};
 use libp2p::identity::Keypair;
+use libp2p::multiaddr::Protocol;
 use libp2p::swarm::SwarmEvent;
-use libp2p::{SwarmBuilder, noise, tcp, yamux};
+use libp2p::{Multiaddr, SwarmBuilder, noise, tcp, yamux};
+use std::net::Ipv4Addr;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::mpsc::unbounded_channel;
@@ -31,11 +34,11 @@ fn behaviour(key: &Keypair, is_tuned: bool) -> Result<Behaviour> {
 }
 
 /// Starts the nodes, and returns once all know the subscriptions of their neighbors.
-pub async fn start(is_tuned: bool, graph: &Graph, deliveries: &Arc<Deliveries>) -> Result<Vec<Publish>> {
+pub async fn start(is_tuned: bool, network: &mut Network, deliveries: &Arc<Deliveries>) -> Result<Vec<Publish>> {
     let topic = IdentTopic::new("bench");
     let (ready, mut all_ready) = unbounded_channel();
     let (mut addresses, mut publish) = (Vec::new(), Vec::new());
-    for (index, dialed) in graph.iter().enumerate() {
+    for index in 0..network.nodes {
         let mut swarm = SwarmBuilder::with_new_identity()
             .with_tokio()
             .with_tcp(tcp::Config::default(), noise::Config::new, yamux::Config::default)?
@@ -45,17 +48,19 @@ pub async fn start(is_tuned: bool, graph: &Graph, deliveries: &Arc<Deliveries>) 
         swarm.behaviour_mut().subscribe(&topic)?;
         swarm.listen_on("/ip4/127.0.0.1/tcp/0".parse()?)?;
         addresses.push(loop {
-            if let SwarmEvent::NewListenAddr { address, .. } = swarm.select_next_some().await {
-                break address;
+            if let SwarmEvent::NewListenAddr { mut address, .. } = swarm.select_next_some().await
+                && let Some(Protocol::Tcp(port)) = address.pop()
+            {
+                break (Ipv4Addr::LOCALHOST, port).into();
             }
         });
-        for peer in dialed {
-            swarm.dial(addresses[*peer].clone())?;
+        for peer in network.addresses_for(index, &addresses).await? {
+            swarm.dial(Multiaddr::from(peer.ip()).with(Protocol::Tcp(peer.port())))?;
         }
         let (sender, mut queue) = unbounded_channel();
         publish.push(Box::new(move |data: Vec<u8>| drop(sender.send(data))) as Publish);
         let (topic, deliveries, ready) = (topic.clone(), Arc::clone(deliveries), ready.clone());
-        let mut missing = degree(graph, index);
+        let mut missing = network.degree(index);
         tokio::spawn(async move {
             loop {
                 tokio::select! {
@@ -79,7 +84,7 @@ pub async fn start(is_tuned: bool, graph: &Graph, deliveries: &Arc<Deliveries>) 
             }
         });
     }
-    for _ in graph {
+    for _ in 0..network.nodes {
         all_ready.recv().await;
     }
     Ok(publish)

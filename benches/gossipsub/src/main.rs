@@ -2,35 +2,38 @@
 
 #![forbid(unsafe_code)]
 
+mod delayed;
 mod deliveries;
 mod flood;
 mod gossipsub;
-mod measure;
+mod loopback;
+mod network;
 mod rumormill;
 
-use measure::{Sample, measure};
+use deliveries::Deliveries;
+use network::Network;
+use rumormill_node::proto::Timing;
 use std::process::ExitCode;
+use std::sync::Arc;
 
 #[global_allocator]
 static ALLOCATOR: tikv_jemallocator::Jemalloc = tikv_jemallocator::Jemalloc;
 
 const HELP: &str = "\
-Compares published messages of Rumormill, a bare flood and libp2p's gossipsub: the same graph, loopback TCP with Noise, one
-process, alternating rounds. Prints medians over the rounds.
+Compares published messages of Rumormill and libp2p's gossipsub on the same graph, over TCP with Noise and in one process. The
+main comparison delays the links, and takes 12 minutes. The second has no delay, and adds a bare flood.
 
   --nodes N      number of nodes, at least 2 [50]
   --dials N      connections that each node dials [4]
-  --rounds N     rounds of each system, but only one of gossipsub with its default settings [3]
+  --rounds N     rounds without delay, but only one of gossipsub with its default settings [3]
   --threads N    threads of the runtime [2]
-  --only NAME    runs one system: rumormill, flood, gossipsub or gossipsub-defaults";
+  --only NAME    runs one system: rumormill, rumormill-public, flood, gossipsub or gossipsub-defaults
+  --no-delay     skips the main comparison";
 
-/// Size of a large message.
+pub const SMALL_BYTES: usize = 1_024;
 pub const LARGE_BYTES: usize = 1_000_000;
 
 pub type Result<T> = std::result::Result<T, Box<dyn std::error::Error + Send + Sync>>;
-
-/// For each node, the earlier nodes that it dials.
-pub type Graph = [Vec<usize>];
 
 /// Publishes a message from one node. Dropping it stops the node.
 pub type Publish = Box<dyn Fn(Vec<u8>) + Send>;
@@ -38,80 +41,59 @@ pub type Publish = Box<dyn Fn(Vec<u8>) + Send>;
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum System {
     Rumormill,
+    /// With the timing of the public profile.
+    RumormillPublic,
     Flood,
     Gossipsub,
     GossipsubDefaults,
 }
 
-const SYSTEMS: [(System, &str); 4] = [
-    (System::Rumormill, "rumormill"),
-    (System::Flood, "flood"),
-    (System::Gossipsub, "gossipsub"),
-    (System::GossipsubDefaults, "gossipsub-defaults"),
-];
+impl System {
+    const ALL: [Self; 5] = [Self::Rumormill, Self::RumormillPublic, Self::Flood, Self::Gossipsub, Self::GossipsubDefaults];
 
-/// A row of the table: its name, its value, and the highest accepted ratios of Rumormill to the flood and to gossipsub.
-type Row = (&'static str, fn(&Sample) -> f64, Option<f64>, Option<f64>);
-
-const ROWS: [Row; 6] = [
-    ("1 KiB to all nodes, median, ms", |sample| sample.median, None, Some(0.5)),
-    ("1 KiB to all nodes, p99, ms", |sample| sample.p99, None, None),
-    ("CPU time per 1 KiB delivery, µs", |sample| sample.cpu, Some(2.0), Some(0.2)),
-    ("1 MB to all nodes, ms", |sample| sample.large, Some(1.0), None),
-    ("1 MB in pieces, ms", |sample| sample.pieces, None, None),
-    ("heap per node, KiB", |sample| sample.heap, None, None),
-];
-
-/// The number of links of a node.
-pub fn degree(graph: &Graph, node: usize) -> usize {
-    graph[node].len() + graph.iter().flatten().filter(|dialed| **dialed == node).count()
-}
-
-/// Returns a graph in which each node dials random earlier ones. It is the same in every run.
-fn create_graph(nodes: usize, dials: usize) -> Vec<Vec<usize>> {
-    let mut seed = 1;
-    let mut choose = |node: usize| {
-        let mut earlier: Vec<_> = (0..node).collect();
-        while earlier.len() > dials {
-            earlier.swap_remove(rumormill_node::testing::bench::random(&mut seed, earlier.len()));
+    fn name(self) -> &'static str {
+        match self {
+            Self::Rumormill => "rumormill",
+            Self::RumormillPublic => "rumormill-public",
+            Self::Flood => "flood",
+            Self::Gossipsub => "gossipsub",
+            Self::GossipsubDefaults => "gossipsub-defaults",
         }
-        earlier
-    };
-    (0..nodes).map(&mut choose).collect()
-}
-
-fn median(samples: &[Sample], value: fn(&Sample) -> f64) -> f64 {
-    let mut values: Vec<_> = samples.iter().map(value).collect();
-    values.sort_unstable_by(f64::total_cmp);
-    values.get(values.len() / 2).copied().unwrap_or(f64::NAN)
-}
-
-fn print_table(samples: &[Vec<Sample>; SYSTEMS.len()]) {
-    let print_row = |name: &str, cells: &[String]| {
-        print!("{name:<32}");
-        cells.iter().for_each(|cell| print!("{cell:>20}"));
-        println!();
-    };
-    // Without a value, the system was not selected, or a message did not arrive.
-    let cell = |value: f64| if value.is_nan() { "-".to_owned() } else { format!("{value:.2}") };
-    let names = SYSTEMS.map(|(_, name)| name).into_iter().chain(["rumormill/flood", "rumormill/gossipsub"]);
-    print_row("", &names.map(str::to_owned).collect::<Vec<_>>());
-    for (name, value, flood_target, gossipsub_target) in ROWS {
-        let medians = samples.each_ref().map(|samples| median(samples, value));
-        let ratios = [(medians[1], flood_target), (medians[2], gossipsub_target)].map(|(reference, target)| {
-            let target = target.map_or(String::new(), |target| format!(" (max {target})"));
-            cell(medians[0] / reference) + &target
-        });
-        print_row(name, &medians.map(cell).into_iter().chain(ratios).collect::<Vec<_>>());
     }
-    let sums =
-        |count: fn(&Sample) -> usize| samples.each_ref().map(|samples| samples.iter().map(count).sum::<usize>().to_string());
-    print_row("missed deliveries", &sums(|sample| sample.missed));
-    print_row("repeated or damaged deliveries", &sums(|sample| sample.repeated));
+
+    async fn start(self, network: &mut Network, deliveries: &Arc<Deliveries>) -> Result<Vec<Publish>> {
+        match self {
+            Self::Rumormill => rumormill::start(Timing::LAB, network, deliveries).await,
+            Self::RumormillPublic => rumormill::start(Timing::PUBLIC, network, deliveries).await,
+            Self::Flood => flood::start(network, deliveries).await,
+            Self::Gossipsub => gossipsub::start(true, network, deliveries).await,
+            Self::GossipsubDefaults => gossipsub::start(false, network, deliveries).await,
+        }
+    }
+}
+
+pub struct Options {
+    nodes: usize,
+    dials: usize,
+    rounds: usize,
+    threads: usize,
+    only: Option<System>,
+}
+
+impl Options {
+    fn includes(&self, system: System) -> bool {
+        self.only.is_none_or(|only| only == system)
+    }
+
+    /// Each measurement has its own runtime. Its end stops all tasks, so that only one system runs.
+    fn run<T>(&self, measurement: impl Future<Output = Result<T>>) -> Result<T> {
+        tokio::runtime::Builder::new_multi_thread().worker_threads(self.threads).enable_all().build()?.block_on(measurement)
+    }
 }
 
 fn run() -> Result<()> {
-    let (mut nodes, mut dials, mut rounds, mut threads, mut only) = (50, 4, 3, 2, None);
+    let mut options = Options { nodes: 50, dials: 4, rounds: 3, threads: 2, only: None };
+    let mut has_delay = true;
     let mut arguments = std::env::args().skip(1);
     while let Some(name) = arguments.next() {
         let number = match name.as_str() {
@@ -119,13 +101,18 @@ fn run() -> Result<()> {
                 println!("{HELP}");
                 return Ok(());
             }
-            "--nodes" => &mut nodes,
-            "--dials" => &mut dials,
-            "--rounds" => &mut rounds,
-            "--threads" => &mut threads,
+            "--nodes" => &mut options.nodes,
+            "--dials" => &mut options.dials,
+            "--rounds" => &mut options.rounds,
+            "--threads" => &mut options.threads,
             "--only" => {
                 let value = arguments.next().unwrap_or_default();
-                only = Some(SYSTEMS.iter().find(|(_, name)| *name == value).ok_or("--only needs the name of a system")?.0);
+                let system = System::ALL.into_iter().find(|system| system.name() == value);
+                options.only = Some(system.ok_or("--only needs the name of a system")?);
+                continue;
+            }
+            "--no-delay" => {
+                has_delay = false;
                 continue;
             }
             _ => return Err(format!("unknown option {name}; see --help").into()),
@@ -133,26 +120,13 @@ fn run() -> Result<()> {
         let value = arguments.next().and_then(|value| value.parse().ok()).filter(|value| *value > 0);
         *number = value.ok_or_else(|| format!("{name} needs a number above 0"))?;
     }
-    let graph = create_graph(nodes.max(2), dials);
-    let links = graph.iter().map(Vec::len).sum::<usize>();
-    println!("{} nodes, {links} links, {rounds} rounds, {threads} threads", graph.len());
-    let mut samples = [const { Vec::new() }; SYSTEMS.len()];
-    for round in 1..=rounds {
-        for ((system, name), samples) in SYSTEMS.into_iter().zip(&mut samples) {
-            // The defaults take as much time as all others together, so one round must do.
-            let is_selected = only.map_or(round == 1 || system != System::GossipsubDefaults, |only| only == system);
-            if !is_selected {
-                continue;
-            }
-            // Its end stops all tasks, so that only one system runs.
-            let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(threads).enable_all().build()?;
-            let sample = runtime.block_on(measure(system, &graph))?;
-            eprintln!("round {round}, {name}: {:.2} ms, {:.1} µs, {:.0} ms", sample.median, sample.cpu, sample.large);
-            samples.push(sample);
-        }
+    options.nodes = options.nodes.max(2);
+
+    println!("{} nodes that each dial {} others, {} threads", options.nodes, options.dials, options.threads);
+    if has_delay {
+        delayed::compare(&options)?;
     }
-    print_table(&samples);
-    Ok(())
+    loopback::compare(&options)
 }
 
 fn main() -> ExitCode {

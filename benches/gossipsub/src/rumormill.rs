@@ -1,11 +1,12 @@
 //! Rumormill: nodes of the library, with a protocol that receives the messages.
 
 use crate::deliveries::Deliveries;
-use crate::{Graph, Publish, Result, degree};
+use crate::network::Network;
+use crate::{Publish, Result};
 use rumormill_node::Node;
 use rumormill_node::chain::{ChainSpec, NodeId};
 use rumormill_node::net::Workers;
-use rumormill_node::proto::{Config, Discovery, Protocol, ProtocolContext};
+use rumormill_node::proto::{Config, Discovery, Protocol, ProtocolContext, Timing};
 use std::net::Ipv4Addr;
 use std::sync::Arc;
 use std::time::Duration;
@@ -28,15 +29,19 @@ impl Protocol for Receiver {
 }
 
 /// Starts the nodes, and returns once all links are established.
-pub async fn start(graph: &Graph, deliveries: &Arc<Deliveries>) -> Result<Vec<Publish>> {
+pub async fn start(timing: Timing, network: &mut Network, deliveries: &Arc<Deliveries>) -> Result<Vec<Publish>> {
     let (spec, workers) = (Arc::new(ChainSpec::lab()), Workers::new(1));
     let mut nodes: Vec<Node> = Vec::new();
-    for (index, dialed) in graph.iter().enumerate() {
+    for index in 0..network.nodes {
+        let listening: Vec<_> = nodes.iter().filter_map(Node::address).collect();
         let config = Config {
-            bootstrap: dialed.iter().filter_map(|peer| nodes[*peer].address()).collect(),
+            bootstrap: network.addresses_for(index, &listening).await?,
+            // Any other dial would bypass the delay.
+            dials_only_given: true,
+            timing,
             discovery: Discovery::FIXED,
-            max_outbound: dialed.len(),
-            max_inbound: graph.len(),
+            max_outbound: network.nodes,
+            max_inbound: network.nodes,
             ..Config::default()
         };
         let node = Node::builder(Arc::clone(&spec))
@@ -47,7 +52,7 @@ pub async fn start(graph: &Graph, deliveries: &Arc<Deliveries>) -> Result<Vec<Pu
         nodes.push(node.spawn().await?);
     }
     for (index, node) in nodes.iter().enumerate() {
-        while node.peers().await?.len() < degree(graph, index) {
+        while node.peers().await?.len() < network.degree(index) {
             tokio::time::sleep(Duration::from_millis(10)).await;
         }
     }

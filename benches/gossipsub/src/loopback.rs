@@ -1,8 +1,10 @@
-//! One round of one system: starts it, publishes messages, and measures.
+//! The comparison without any delay, which shows what the processor costs.
 
 use crate::deliveries::{Deliveries, message};
-use crate::{Graph, LARGE_BYTES, Publish, Result, System, flood, gossipsub, rumormill};
+use crate::network::Network;
+use crate::{LARGE_BYTES, Options, Publish, Result, SMALL_BYTES, System};
 use rumormill_node::testing::bench::processor_time;
+use rumormill_node::testing::gossip::random_links;
 use rumormill_node::wire::limits::MAX_DATA;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -10,8 +12,8 @@ use tikv_jemalloc_ctl::{epoch, stats};
 use tokio::sync::mpsc::{UnboundedReceiver, unbounded_channel};
 use tokio::time::{sleep, timeout};
 
-const SMALL_BYTES: usize = 1_024;
-/// Messages before the measurements, in which Rumormill builds its relay tree and gossipsub its mesh.
+const SYSTEMS: [System; 4] = [System::Rumormill, System::Flood, System::Gossipsub, System::GossipsubDefaults];
+/// Messages before the measurements, in which Rumormill chooses its pushers and gossipsub its mesh.
 const WARM_UP: usize = 100;
 /// Messages that are timed one after the other.
 const TIMED: usize = 100;
@@ -24,20 +26,32 @@ const TIMEOUT: Duration = Duration::from_secs(10);
 /// more than its size. There is no setting for this, so each measurement stays below the burst, and waits until it is available.
 const REFILL: Duration = Duration::from_millis(4_100);
 
+/// A row of the table: its name, its value, and the highest accepted ratios of Rumormill to the flood and to gossipsub.
+type Row = (&'static str, fn(&Sample) -> f64, Option<f64>, Option<f64>);
+
+const ROWS: [Row; 6] = [
+    ("1 KiB to all nodes, median, ms", |sample| sample.median, None, Some(1.0)),
+    ("1 KiB to all nodes, p99, ms", |sample| sample.p99, None, None),
+    ("CPU time per 1 KiB delivery, µs", |sample| sample.cpu, None, Some(1.0)),
+    ("1 MB to all nodes, ms", |sample| sample.large, Some(1.0), None),
+    ("1 MB in pieces, ms", |sample| sample.pieces, None, None),
+    ("heap per node, KiB", |sample| sample.heap, None, None),
+];
+
 /// What one round measured.
-pub struct Sample {
+struct Sample {
     /// Milliseconds until a small message has reached all nodes: median and 99th percentile.
-    pub median: f64,
-    pub p99: f64,
+    median: f64,
+    p99: f64,
     /// Microseconds of CPU time for each delivery of a small message under load.
-    pub cpu: f64,
+    cpu: f64,
     /// Milliseconds until a large message has reached all nodes: as one message if the system allows it, and in pieces.
-    pub large: f64,
-    pub pieces: f64,
+    large: f64,
+    pieces: f64,
     /// KiB of heap for each node after the warm-up.
-    pub heap: f64,
-    pub missed: usize,
-    pub repeated: usize,
+    heap: f64,
+    missed: usize,
+    repeated: usize,
 }
 
 struct Run {
@@ -71,29 +85,26 @@ impl Run {
     }
 }
 
-pub async fn measure(system: System, graph: &Graph) -> Result<Sample> {
+async fn measure(system: System, options: &Options) -> Result<Sample> {
+    let nodes = options.nodes;
+    let mut network = Network::new(nodes, random_links(nodes, options.dials, 0..=0));
     let (sender, complete) = unbounded_channel();
     let piece = MAX_DATA.min(LARGE_BYTES);
     let pieces: Vec<_> = (0..LARGE_BYTES).step_by(piece).map(|start| piece.min(LARGE_BYTES - start)).collect();
-    let deliveries = Arc::new(Deliveries::new(graph.len(), WARM_UP + TIMED + LOAD + pieces.len() + 1, sender));
+    let deliveries = Arc::new(Deliveries::new(nodes, WARM_UP + TIMED + LOAD + pieces.len() + 1, sender));
     let before = allocated()?;
-    let publish = match system {
-        System::Rumormill => rumormill::start(graph, &deliveries).await?,
-        System::Flood => flood::start(graph, &deliveries).await?,
-        System::Gossipsub => gossipsub::start(true, graph, &deliveries).await?,
-        System::GossipsubDefaults => gossipsub::start(false, graph, &deliveries).await?,
-    };
+    let publish = system.start(&mut network, &deliveries).await?;
     let refill = || sleep(if system == System::Rumormill { REFILL } else { Duration::ZERO });
     let mut run = Run { publish, complete, published: 0 };
     let rotating = |number| number * 37;
 
     run.publish(&[SMALL_BYTES; WARM_UP], 1, rotating).await;
-    let heap = (allocated()? - before) / 1024.0 / graph.len() as f64;
+    let heap = (allocated()? - before) / 1024.0 / nodes as f64;
     let times = run.publish(&[SMALL_BYTES; TIMED], 1, rotating).await;
 
     refill().await;
     let before = processor_time().ok_or("the CPU time is only available on Linux")?;
-    let delivered = run.publish(&[SMALL_BYTES; LOAD], IN_FLIGHT, rotating).await.len() * (graph.len() - 1);
+    let delivered = run.publish(&[SMALL_BYTES; LOAD], IN_FLIGHT, rotating).await.len() * (nodes - 1);
     let cpu = (processor_time().unwrap_or_default() - before).as_secs_f64() * 1e6 / delivered as f64;
 
     refill().await;
@@ -113,4 +124,57 @@ fn allocated() -> Result<f64> {
     // The statistics change only with the epoch.
     let bytes = epoch::advance().and_then(|_| stats::allocated::read());
     Ok(bytes.map_err(|error| error.to_string())? as f64)
+}
+
+fn median(samples: &[Sample], value: fn(&Sample) -> f64) -> f64 {
+    let mut values: Vec<_> = samples.iter().map(value).collect();
+    values.sort_unstable_by(f64::total_cmp);
+    values.get(values.len() / 2).copied().unwrap_or(f64::NAN)
+}
+
+fn print_table(samples: &[Vec<Sample>; SYSTEMS.len()]) {
+    let print_row = |name: &str, cells: &[String]| {
+        print!("{name:<32}");
+        cells.iter().for_each(|cell| print!("{cell:>20}"));
+        println!();
+    };
+    // Without a value, the system was not selected, or a message did not arrive.
+    let cell = |value: f64| if value.is_nan() { "-".to_owned() } else { format!("{value:.2}") };
+    let names = SYSTEMS.map(System::name).into_iter().chain(["rumormill/flood", "rumormill/gossipsub"]);
+    print_row("", &names.map(str::to_owned).collect::<Vec<_>>());
+    for (name, value, flood_target, gossipsub_target) in ROWS {
+        let medians = samples.each_ref().map(|samples| median(samples, value));
+        let ratios = [(medians[1], flood_target), (medians[2], gossipsub_target)].map(|(reference, target)| {
+            let target = target.map_or(String::new(), |target| format!(" (max {target})"));
+            cell(medians[0] / reference) + &target
+        });
+        print_row(name, &medians.map(cell).into_iter().chain(ratios).collect::<Vec<_>>());
+    }
+    let sums =
+        |count: fn(&Sample) -> usize| samples.each_ref().map(|samples| samples.iter().map(count).sum::<usize>().to_string());
+    print_row("missed deliveries", &sums(|sample| sample.missed));
+    print_row("repeated or damaged deliveries", &sums(|sample| sample.repeated));
+}
+
+pub fn compare(options: &Options) -> Result<()> {
+    if !SYSTEMS.into_iter().any(|system| options.includes(system)) {
+        return Ok(());
+    }
+    println!("\nLinks without delay, and medians of {} rounds", options.rounds);
+
+    let mut samples = [const { Vec::new() }; SYSTEMS.len()];
+    for round in 1..=options.rounds {
+        for (system, samples) in SYSTEMS.into_iter().zip(&mut samples) {
+            // The defaults take as much time as all others together, so one round must do.
+            let is_done = system == System::GossipsubDefaults && round > 1 && options.only.is_none();
+            if is_done || !options.includes(system) {
+                continue;
+            }
+            let sample = options.run(measure(system, options))?;
+            eprintln!("round {round}, {}: {:.2} ms, {:.1} µs, {:.0} ms", system.name(), sample.median, sample.cpu, sample.large);
+            samples.push(sample);
+        }
+    }
+    print_table(&samples);
+    Ok(())
 }
