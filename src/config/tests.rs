@@ -128,6 +128,8 @@ fn relay_has_a_table_in_the_file() {
     let config = load_file(file, &["--relay-mesh", "4"], &[]).unwrap().protocol();
     assert_eq!(config.relay, Relay { fan_out: 5, push_transactions: true, mesh: 4, ..Relay::default() });
     assert_eq!(config.timing.announce, Duration::from_millis(50));
+    assert!(config.has_explicit_delay);
+    assert!(!load(&["--profile", "public"], &[]).unwrap().protocol().has_explicit_delay);
     let error = load_file("[relay]\nfanout = 5", &[], &[]).err().unwrap().to_string();
     assert!(error.contains("mine.toml:2:1") && error.contains("did you mean `fan_out`?"), "{error}");
 }

@@ -147,7 +147,7 @@ fn state_of_a_run_has_layers_without_cycles() {
 }
 
 /// The modules of the state machine. Each uses the internals of those before it only.
-const PROTO: [&str; 31] = [
+const PROTO: [&str; 32] = [
     "limits",
     "block_details",
     "time",
@@ -175,6 +175,7 @@ const PROTO: [&str; 31] = [
     "report",
     "miner",
     "payments",
+    "pushers",
     "relay",
     "sync",
     "protocols",

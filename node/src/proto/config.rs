@@ -84,6 +84,17 @@ pub struct Config {
     pub realm_required_of: Option<Arc<[NodeId]>>,
     /// How much the node accepts from peers, and how much of it it remembers.
     pub limits: Limits,
+    /// Whether the user has chosen [`Timing::announce`]. Otherwise, the long batches of [`Timing::PUBLIC`] apply only if
+    /// [`Relay::push_transactions`] or [`Relay::announce_transactions`] is set.
+    pub has_explicit_delay: bool,
+}
+
+impl Config {
+    /// The least time between two batches of pushed items. Seconds at every hop would defeat the purpose of pushing.
+    pub(super) fn push_delay(&self) -> Duration {
+        let is_public_default = self.timing.announce == Timing::PUBLIC.announce && !self.has_explicit_delay;
+        if is_public_default { Timing::LAB.announce } else { self.timing.announce }
+    }
 }
 
 /// The [limits](super::limits) that can be changed. Start from the default, and assign the fields that should differ.
@@ -210,7 +221,7 @@ pub struct Relay {
     /// Whether larger blocks are sent as short ids of their transactions, which peers take from their mempools.
     pub compact_blocks: bool,
     /// Number of peers that get published messages in full from the start. The others get their ids, and request those that they
-    /// miss. Later this depends on who receives messages twice.
+    /// miss. Later, each node chooses the peers that push to it.
     pub mesh: usize,
 }
 
@@ -340,7 +351,7 @@ pub struct Timing {
     pub idle: Duration,
     /// Duration of the first, second and any later ban of the same peer.
     pub bans: [Duration; 3],
-    /// How long announcements of transactions are collected.
+    /// How long new transactions are collected; see also [`Config::has_explicit_delay`].
     pub announce: Duration,
     /// Intervals at which the node reports [`Counters::Traffic`](super::Counters) and [`Counters::Statistics`](super::Counters) by
     /// itself. Zero: only on [`Command::Read`](super::Command::Read).
@@ -530,6 +541,7 @@ impl Default for Config {
             plot_divisor: 1,
             situation: None,
             limits: Limits::default(),
+            has_explicit_delay: false,
         }
     }
 }

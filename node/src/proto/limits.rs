@@ -275,7 +275,7 @@ pub(super) const BACKLOG_POLLS: u8 = 3;
 pub const TRANSACTION_REQUEST: Duration = Duration::from_secs(2);
 /// Limit of transactions whose signatures are being checked. Beyond it new ones are dropped without a penalty.
 pub const TRANSACTIONS_CHECKING: usize = 20_000;
-/// Least number of peers from which a node takes transactions in full. With fewer, these take much longer to reach all nodes.
+/// Peers that a node asks to push transactions or published messages. With fewer, these take much longer to reach all nodes.
 pub const FULL_LINKS: usize = 3;
 /// Time before transactions are announced to the other peers; at most twice as long.
 pub const LATE_ANNOUNCEMENT: Duration = Duration::from_secs(2);
@@ -445,21 +445,26 @@ pub const PROTOCOL_BURST: u64 = 50_000;
 /// The same per second: a few percent of a core.
 pub const PROTOCOL_RATE: u64 = 12_000;
 /// New published messages that are accepted from a peer at once, each counted as one and another one for each KiB. Further ones
-/// are ignored. The sum over all peers is below [`PROTOCOL_BURST`], since every peer gets these messages.
+/// are fetched later. The sum over all peers is below [`PROTOCOL_BURST`], since every peer gets these messages.
 pub const PUBLISH_BURST: u64 = 1_000;
 /// The same per second.
 pub const PUBLISH_RATE: u64 = 250;
 /// Announcements of unknown messages that are accepted from a peer: at once, and per second.
+#[deprecated(since = "0.1.6", note = "a node remembers the last `PUBLICATIONS` announcements of every peer")]
 pub const ANNOUNCE_BURST: u64 = 2_000;
 /// See [`ANNOUNCE_BURST`].
+#[deprecated(since = "0.1.6", note = "a node remembers the last `PUBLICATIONS` announcements of every peer")]
 pub const ANNOUNCE_RATE: u64 = 1_000;
-/// Announcements of published messages are collected at least this long. By then, most peers have the message from another one.
+/// Published messages with more data are announced instead of pushed: their redundant copies would cost more than a round trip.
+pub(super) const PUSHED_DATA: usize = 8 << 10;
+/// The shortest interval of the late announcements of published messages.
 pub const PUBLISH_ANNOUNCE: Duration = Duration::from_millis(100);
-/// While other published messages arrive, an announced one is requested after at most this many timeouts.
+/// A peer that sends other data gets this many timeouts to answer a request for a published message.
 pub const PUBLISH_TIMEOUTS: u32 = 5;
 /// Published messages that are kept for peers that missed them: at most 64 MiB.
 pub const PUBLICATIONS: usize = 1_024;
 /// Peers remembered for each announced message.
+#[deprecated(since = "0.1.6", note = "a node remembers the last `PUBLICATIONS` announcements of every peer")]
 pub const ANNOUNCERS: usize = 8;
 /// Kinds of custom messages that are counted separately. Peers choose their names.
 pub const CUSTOM_KINDS: usize = 32;

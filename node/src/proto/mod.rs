@@ -17,7 +17,8 @@
 //! | `miner` | decides when to mine, and on which template |
 //! | `protocols` | custom protocols, and the relay of published messages |
 //!
-//! `peers` is below the other components: `peer_data` has what they remember about each peer. No two modules use each other.
+//! `peers` is below the other components: `peer_data` has what they remember about each peer. `relay` and `protocols` share
+//! `pushers`, the rule for who sends new items in full. No two modules use each other.
 
 mod barrier;
 mod block_details;
@@ -37,6 +38,7 @@ mod payments;
 mod peer_data;
 mod peers;
 mod protocols;
+mod pushers;
 mod readings;
 mod realm;
 mod reason;

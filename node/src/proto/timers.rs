@@ -6,7 +6,7 @@
 //! [cancelled](Timers::cancel), because a needless call would cost more.
 
 use super::{ConnectionId, Counters, Time};
-use crate::chain::{BlockId, Hash256, NodeId, TxId};
+use crate::chain::{BlockId, NodeId, TxId};
 use std::collections::BTreeSet;
 use std::net::IpAddr;
 use std::time::Duration;
@@ -72,8 +72,8 @@ pub(super) enum Timer {
     Receipt(u64),
     /// Sends queued announcements of published messages.
     AnnouncePublished,
-    /// An announced message should have arrived.
-    MissingPublication(Hash256),
+    /// Checks on the published messages that are missing.
+    FetchPublished,
     /// Stores unconfirmed blocks again.
     StoreRetry,
     /// Reports counters by itself.

@@ -39,6 +39,9 @@ impl Capabilities {
     pub const LOCAL_ADDRESSES: Self = Self(1 << 15);
     /// Accepts a `TipPong` in place of a `Pong`.
     pub const TIP_PONGS: Self = Self(1 << 16);
+    /// Fetches announced published messages at once, so large ones needn't be pushed to it. Only its empty requests ask
+    /// for pushes.
+    pub const PROMPT_FETCHES: Self = Self(1 << 17);
     /// What every peer of this version supports.
     pub const PEER: Self = Self(
         Self::RELAY.0

@@ -480,7 +480,7 @@ messages! {
         ids: Vec<Hash256>,
     } = 0x53 { name: "announce-published", max_payload: 33 * KIB, priority: Low, unrequested: Never, request: false }
 
-    /// Asks for published messages that were announced, and for later ones to be sent without a request.
+    /// Asks for published messages that were announced or, without any ids, for later ones to be pushed.
     GetPublished {
         /// At most [`MAX_IDS`](super::limits::MAX_IDS).
         ids: Vec<Hash256>,

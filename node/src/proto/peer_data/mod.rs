@@ -22,6 +22,29 @@ use std::collections::VecDeque;
 use std::net::{IpAddr, SocketAddr};
 use std::time::Duration;
 
+/// What `pushers` knows about a peer, for one kind of item.
+#[derive(Default)]
+pub(crate) struct PushLink {
+    /// Whether the peer gets only the ids of the items that this node passes on. All other fields are about the other direction.
+    pub(crate) announce_only: bool,
+    pub(crate) asked: Asked,
+    /// How often the peer is the first to deliver; `None` until its first round ends.
+    pub(crate) share: Option<u64>,
+    /// How often it was in this round.
+    pub(crate) firsts: u64,
+    /// The duplicates that it has sent in this round although it was declined.
+    pub(crate) unwanted: u64,
+}
+
+/// What this node has last asked a peer to do with new items.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) enum Asked {
+    #[default]
+    Nothing,
+    ToPush,
+    ToAnnounce,
+}
+
 /// What relay knows about a peer.
 #[derive(Default)]
 pub(crate) struct PeerRelay {
@@ -29,10 +52,8 @@ pub(crate) struct PeerRelay {
     pub(crate) transactions: Vec<TxId>,
     /// Transactions to be announced to the peer.
     pub(crate) announcements: Vec<TxId>,
-    /// Whether the peer asked for announcements instead of transactions.
-    pub(crate) announce_only: bool,
-    /// Whether this node asked the peer for that.
-    pub(crate) declined: bool,
+    /// Who pushes transactions.
+    pub(crate) push: PushLink,
     /// The peer is catching up. Until it reports this height, it gets no transactions, and only the headers of new blocks.
     pub(crate) held_until_height: u64,
     /// Number of transactions requested from the peer.

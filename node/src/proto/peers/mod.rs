@@ -9,6 +9,7 @@
 //! | `handshake` | checks the Hello; closes duplicate connections |
 //! | `slots`, `eviction` | inbound slots; which peer is evicted when all are taken |
 //! | `ping` | round-trip times, clocks, dead connections, unanswered requests |
+//! | `probes` | whether pushed items queue up on a link |
 //! | `tips` | the heights that peers report, for display |
 //! | `health` | how well a peer serves, in percent |
 //! | `kinds` | the messages on a connection by kind, for display |
@@ -23,6 +24,7 @@ mod health;
 mod kinds;
 mod peer;
 mod ping;
+mod probes;
 pub(crate) mod reputation;
 mod shortage;
 mod slots;

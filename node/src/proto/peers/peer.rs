@@ -3,13 +3,14 @@
 use super::health::Health;
 use super::kinds::Kinds;
 use super::ping::PingState;
+use super::probes::Probes;
 use super::tips::ReportedTip;
 use crate::chain::NodeId;
 use crate::proto::context::Context;
 use crate::proto::limits::{
     ANSWER_TIMEOUT, FIND_NODE_BURST, FIND_NODE_PAUSE, PING_BURST, PING_RATE, SERVED_BURST, SERVED_RATE, UNKNOWN_MESSAGES,
 };
-use crate::proto::peer_data::{PeerDiscovery, PeerRelay, PeerSync};
+use crate::proto::peer_data::{PeerDiscovery, PeerRelay, PeerSync, PushLink};
 use crate::proto::scope::Range;
 use crate::proto::{ConnectionId, Contribution, Direction, DisconnectReason, Event, HostPeer, PeerTraffic, Time};
 use crate::util::{Rate, TokenBucket};
@@ -65,7 +66,7 @@ pub(crate) struct Times {
     /// When the handshake completed.
     pub(crate) ready: Option<Time>,
     /// When anything arrived.
-    pub(super) received: Time,
+    pub(crate) received: Time,
     /// When a chunk of a long message arrived.
     pub(super) chunk: Option<Time>,
     /// When a request was answered in time.
@@ -137,6 +138,9 @@ pub(crate) struct Peer {
     pub(super) sent_find_node: bool,
     pub(crate) sync: PeerSync,
     pub(crate) relay: PeerRelay,
+    /// Who pushes published messages.
+    pub(crate) published: PushLink,
+    pub(crate) probes: Probes,
     pub(crate) discovery: PeerDiscovery,
 }
 
@@ -164,6 +168,8 @@ impl Peer {
             sent_find_node: false,
             sync: PeerSync::default(),
             relay: PeerRelay::default(),
+            published: PushLink::default(),
+            probes: Probes::default(),
             discovery: PeerDiscovery::default(),
         }
     }

@@ -248,10 +248,12 @@ impl Peers {
     /// `height` is that of the peer's tip, if the pong reports it.
     pub(crate) fn on_pong(&mut self, cx: &mut Context, connection: ConnectionId, nonce: u64, height: Option<u64>) {
         let Some(peer) = self.get_mut(&connection) else { return };
+        peer.probes.on_pong(nonce, cx.now);
         let Some(ping) = peer.ping.pending.take_if(|ping| ping.nonce == nonce) else { return };
         let time = cx.now.since(ping.at);
         peer.ping.bytes_confirmed = ping.bytes_out;
         peer.health.note_ping(true);
+        peer.probes.note_round_trip(time);
         // Smoothed as in TCP (RFC 6298).
         let rtt = peer.ping.rtt.map_or(time, |old| (old * 7 + time) / 8);
         let has_changed = peer.ping.rtt.replace(rtt).is_none_or(|old| old.as_millis() != rtt.as_millis());

@@ -26,17 +26,6 @@ impl Peer {
         self.reported_height() < self.relay.held_until_height
     }
 
-    /// The peer has asked not to be sent transactions, while this node's tip is at `height`.
-    pub(crate) fn on_announce_only(&mut self, cx: &Context, height: u64) {
-        self.relay.announce_only = true;
-
-        // An older peer wouldn't report that it has caught up.
-        let is_far_behind = self.reported_height().saturating_add(cx.config.sync.initial_download) < height;
-        if is_far_behind && self.capabilities.has(Capabilities::TIP_PONGS) {
-            self.relay.held_until_height = height.saturating_sub(STEADY_LAG);
-        }
-    }
-
     /// Whether the peer has last said or shown that its tip is at this height.
     pub(super) fn is_known_at(&self, height: u64) -> bool {
         self.tip.is_some_and(|tip| tip.height == height)
@@ -44,6 +33,25 @@ impl Peer {
 }
 
 impl Peers {
+    /// A peer has asked not to be sent transactions, while this node's tip is at `height`.
+    pub(crate) fn on_announce_only(&mut self, cx: &mut Context, connection: ConnectionId, height: u64) {
+        let Some(peer) = self.get_mut(&connection) else { return };
+        peer.relay.push.announce_only = true;
+
+        // An older peer wouldn't report that it has caught up.
+        let is_far_behind = peer.reported_height().saturating_add(cx.config.sync.initial_download) < height;
+        if !is_far_behind || !peer.capabilities.has(Capabilities::TIP_PONGS) {
+            return;
+        }
+        let is_downloading = peer.is_catching_up() || peer.reported_height() < peer.ping.busy_until_height;
+        peer.relay.held_until_height = height.saturating_sub(STEADY_LAG);
+
+        // Its last report can be minutes old, and it may only have found a better pusher.
+        if !is_downloading {
+            self.ping_if_idle(cx, connection);
+        }
+    }
+
     /// A peer has reported the height of its tip, or has answered a ping without it.
     pub(crate) fn on_reported_tip(&mut self, cx: &mut Context, connection: ConnectionId, height: Option<u64>) {
         let tip = match height {

@@ -1,11 +1,12 @@
 //! Custom protocols: state machines of users. They run over sockets and in the simulation.
 //!
-//! A protocol sends messages to one peer, or publishes them to all nodes. `publish` relays those with Plumtree (epidemic broadcast
-//! trees), and `receipts` repeats a message to a peer until it is confirmed. `chain` shows the chain to protocols, `situation`
+//! A protocol sends messages to one peer, or publishes them to all nodes. `publish` relays those, `fetches` requests the missing
+//! ones, and `receipts` repeats a message to a peer until it is confirmed. `chain` shows the chain to protocols, `situation`
 //! their cluster and parameters, `stable` keeps their data through restarts, `observation` has what they tell observers, `rumors`
 //! lets observers follow what they spread by themselves, and `trace` reports their messages to those observers.
 
 mod chain;
+mod fetches;
 mod observation;
 mod publish;
 mod receipts;
@@ -15,6 +16,8 @@ mod stable;
 mod trace;
 
 pub use chain::ChainReorg;
+#[cfg(test)]
+pub(super) use publish::publication_id;
 pub use receipts::{Delivery, DeliveryResult};
 pub use situation::Situation;
 pub use stable::StorageError;
@@ -351,13 +354,13 @@ impl Protocols {
         connection: ConnectionId,
         id: NodeId,
     ) {
-        self.relay.add_neighbor(cx, connection, id);
+        self.relay.add_neighbor(cx, peers, connection, id);
         self.call(cx, peers, ledger, |_, _| true, |protocol, cx| protocol.on_peer_connected(cx, id));
     }
 
     /// A connection was closed. Can be called more than once.
     pub(super) fn on_closed(&mut self, cx: &mut Context, peers: &mut Peers, ledger: &Ledger, connection: ConnectionId) {
-        if let Some(id) = self.relay.remove_neighbor(connection) {
+        if let Some(id) = self.relay.remove_neighbor(cx, peers, connection) {
             self.call(cx, peers, ledger, |_, _| true, |protocol, cx| protocol.on_peer_disconnected(cx, id));
         }
     }
@@ -415,8 +418,12 @@ impl Protocols {
         self.relay.on_announce_timer(cx, peers);
     }
 
-    pub(super) fn on_missing_timer(&mut self, cx: &mut Context, peers: &mut Peers, id: Hash256) {
-        self.relay.on_missing_timer(cx, peers, id);
+    pub(super) fn on_fetch_timer(&mut self, cx: &mut Context, peers: &mut Peers) {
+        self.relay.fetches.on_timer(cx, peers);
+    }
+
+    pub(super) fn on_not_found(&mut self, cx: &mut Context, peers: &mut Peers, connection: ConnectionId, ids: &[Hash256]) {
+        self.relay.fetches.on_not_found(cx, peers, connection, ids);
     }
 
     /// Sends a message to a peer at the request of a user. `names` are those of the protocol and the message.
@@ -492,7 +499,7 @@ impl Protocols {
             }
             Message::AnnouncePublished { ids } => self.relay.on_announced(cx, peers, connection, ids),
             Message::GetPublished { ids } => self.relay.on_request(cx, peers, connection, ids),
-            Message::Prune => self.relay.on_prune(connection),
+            Message::Prune => publish::stop_pushing(peers, connection),
             _ => {}
         }
     }

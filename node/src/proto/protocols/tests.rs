@@ -1,6 +1,6 @@
 use super::*;
 use crate::chain::ChainSpec;
-use crate::proto::limits::{ANNOUNCE_BURST, PROTOCOL_BURST, PUBLISH_BURST, UNCONFIRMED_MESSAGES};
+use crate::proto::limits::{PROTOCOL_BURST, PUBLICATIONS, PUBLISH_BURST, UNCONFIRMED_MESSAGES};
 use crate::proto::testing::Fixture;
 use crate::proto::{Config, Discovery, DropReason, Event, NodeEvent};
 use crate::sim::Simulation;
@@ -101,11 +101,12 @@ fn receivers_of_a_published_message_are_reported() {
         bootstrap: vec![Simulation::address(0), Simulation::address(1)],
         discovery: Discovery::FIXED,
         reports_transfers: true,
+        relay: crate::proto::Relay { mesh: 0, ..Default::default() },
         ..Config::default()
     };
     simulation.add(config, keys(3), Box::new(MemoryStore::new())).unwrap();
     simulation.run_for(2 * SECOND);
-    // In the second round, a neighbor that got a copy too many only gets an announcement.
+    // The first message is announced, and the second one pushed.
     for _ in 0..2 {
         publish(&mut simulation, &events, 3);
         let receivers = |event: &NodeEvent| if let Event::Relayed { to, .. } = &event.event { to.len() } else { 0 };
@@ -244,7 +245,7 @@ fn delivery_beyond_a_limit_fails_at_once() {
 }
 
 #[test]
-fn published_messages_follow_a_tree_that_repairs_itself() {
+fn published_messages_lose_surplus_copies_and_survive_failures() {
     let (mut simulation, events) = simulation(40);
     let (nodes, flooded) = publish(&mut simulation, &events, 0);
     assert_eq!(nodes, 40);
@@ -254,7 +255,7 @@ fn published_messages_follow_a_tree_that_repairs_itself() {
     }
     let (nodes, duplicates) = publish(&mut simulation, &events, 0);
     assert_eq!(nodes, 40);
-    assert!(duplicates <= 4, "{duplicates} duplicates on the tree");
+    assert!(duplicates < flooded, "{duplicates} duplicates, after {flooded} at first");
     for index in [5, 12, 23, 30] {
         simulation.kill(index);
     }
@@ -293,10 +294,11 @@ fn flood_is_penalized_and_a_burst_is_not() {
     // Announcements of messages that never arrive take a limited amount of memory.
     let ids: Vec<_> = (0..9_000_u64).map(|number| Hash256([number.to_le_bytes(); 4].concat().try_into().unwrap())).collect();
     protocols.on_message(&mut fixture.cx, &mut fixture.peers, &ledger, connection, &Message::AnnouncePublished { ids });
-    assert_eq!(protocols.relay.missing() as u64, ANNOUNCE_BURST);
+    assert_eq!(protocols.relay.fetches.len(), PUBLICATIONS);
     protocols.on_closed(&mut fixture.cx, &mut fixture.peers, &ledger, connection);
+    assert_eq!(protocols.relay.fetches.len(), 0);
     let kinds = fixture.take_sent(connection);
-    assert!(kinds.iter().all(|message| message.kind() != MessageKind::GetPublished), "they are requested after a delay");
+    assert!(kinds.iter().all(|message| message.kind() != MessageKind::GetPublished), "its rate limit is used up");
 }
 
 /// Starts this many rumors, and then the first one again.

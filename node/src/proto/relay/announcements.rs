@@ -1,19 +1,7 @@
 //! How peers learn of new transactions.
 //!
-//! At first, nodes send them in full to all peers. A node that gets them from more than a few peers asks the others to only announce
-//! them. Over the links that remain, a transaction needs one latency per hop, and few copies are redundant. The announcements follow
-//! later, for nodes that missed it. That is the mixed mode; the two others treat all peers alike. The first row that applies gives the
-//! route of a transaction to a peer:
-//!
-//! | Mode | Peer | Route |
-//! |---|---|---|
-//! | any | It is catching up | none |
-//! | push | any | in full |
-//! | announce | any | its id |
-//! | mixed | Its pong is overdue | its id, late |
-//! | mixed | It has asked for announcements, and the transaction is from another peer | its id, late |
-//! | mixed | It is too old to ask for that | its id |
-//! | mixed | any other | in full |
+//! In the mixed mode, a few peers get them in full, and the others get their ids seconds later; `pushers` has that rule. The two other
+//! modes treat all peers alike. A peer that is catching up gets nothing.
 //!
 //! Transactions and ids are queued for each peer, and leave in batches, when a timer fires. In the mixed mode, the first ones after a
 //! pause leave at once.
@@ -22,9 +10,10 @@ use super::Relay;
 use crate::chain::{Hash256, Mempool, Transaction, TxId};
 use crate::proto::config::RelayMode;
 use crate::proto::context::Context;
-use crate::proto::limits::{FULL_LINKS, LATE_ANNOUNCEMENT, SEEN_IDS, TRANSACTIONS_BYTES};
+use crate::proto::limits::{LATE_ANNOUNCEMENT, SEEN_IDS, TRANSACTIONS_BYTES};
 use crate::proto::payments::Origin;
 use crate::proto::peers::{Peer, Peers};
+use crate::proto::pushers::{Audience, Feed, Route};
 use crate::proto::timers::Timer;
 use crate::proto::{ConnectionId, Time};
 use crate::wire::limits::MAX_IDS;
@@ -32,32 +21,17 @@ use crate::wire::{Capabilities, Message};
 use rand::RngExt;
 use std::time::Duration;
 
-/// How a new transaction reaches a peer.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Route {
-    InFull,
-    Id,
-    /// Its id, unless the peer has announced it by then.
-    LateId,
-}
-
-impl Route {
-    /// Applies the table at the top of this file. `None` if the peer takes no transactions.
-    fn to(peer: &Peer, mode: RelayMode, origin: Origin, now: Time) -> Option<Self> {
-        if !relays(peer) {
-            return None;
-        }
-        Some(match mode {
-            RelayMode::Push => Self::InFull,
-            RelayMode::Announce => Self::Id,
-            // More bytes would only delay a slow peer, and the end of a dead connection.
-            RelayMode::Mixed if peer.ping.is_overdue(now, LATE_ANNOUNCEMENT) => Self::LateId,
-            // Nobody else can send the peer a transaction of this node.
-            RelayMode::Mixed if peer.relay.announce_only && origin == Origin::Peer => Self::LateId,
-            RelayMode::Mixed if !peer.capabilities.has(Capabilities::ANNOUNCE_ONLY) => Self::Id,
-            RelayMode::Mixed => Self::InFull,
-        })
+/// How a new transaction reaches a peer. `None` if the peer takes no transactions.
+fn route(peer: &Peer, mode: RelayMode, origin: Origin, now: Time) -> Option<Route> {
+    if !relays(peer) {
+        return None;
     }
+    let audience = if origin == Origin::Peer { Audience::Willing } else { Audience::All };
+    Some(match mode {
+        RelayMode::Push => Route::InFull,
+        RelayMode::Announce => Route::Id,
+        RelayMode::Mixed => Feed::Transactions.route(peer, audience, now),
+    })
 }
 
 /// When the queues of the peers are sent next.
@@ -78,7 +52,7 @@ impl Relay {
         let mode = cx.config.relay.mode();
 
         let queued = self.enqueue(peers, ids, mode, origin, cx.now);
-        if peers.values().any(|peer| Route::to(peer, mode, origin, cx.now) == Some(Route::LateId)) {
+        if peers.values().any(|peer| route(peer, mode, origin, cx.now) == Some(Route::LateId)) {
             self.announce_late(cx, ids);
         }
         if queued == 0 {
@@ -99,7 +73,7 @@ impl Relay {
         for id in ids {
             let mut holders = self.inventory.entry(*id, now);
             for (connection, peer) in peers.iter_mut() {
-                let queue = match Route::to(peer, mode, origin, now) {
+                let queue = match route(peer, mode, origin, now) {
                     Some(Route::InFull) => &mut peer.relay.transactions,
                     Some(Route::Id) => &mut peer.relay.announcements,
                     Some(Route::LateId) | None => continue,
@@ -146,7 +120,7 @@ impl Relay {
     /// Sends the queued transactions and announcements. Peers with the same ones share a message.
     fn send_announcements(&mut self, cx: &mut Context, peers: &mut Peers, mempool: &Mempool) {
         if let Pace::Idle { next_batch } = &mut self.pace {
-            *next_batch = cx.now + cx.config.timing.announce;
+            *next_batch = cx.now + cx.config.push_delay();
         }
 
         let mut in_full = Batches::default();
@@ -165,10 +139,14 @@ impl Relay {
             // Some may have been mined meanwhile.
             let mut transactions = Vec::with_capacity(ids.len());
             transactions.extend(ids.iter().filter_map(|id| mempool.get(id).copied()));
+            if cx.config.relay.mode() == RelayMode::Mixed {
+                peers.probe(cx, &to, transactions.len() * Transaction::SIZE);
+            }
             let most = TRANSACTIONS_BYTES / Transaction::SIZE;
             send_in_parts(cx, peers, to, transactions, most, |transactions| Message::Transactions { transactions });
         }
         for (ids, to) in announced.0 {
+            peers.probe(cx, &to, 0);
             send_in_parts(cx, peers, to, ids, MAX_IDS, |ids| Message::Announce { ids });
         }
     }
@@ -198,22 +176,6 @@ impl Relay {
         if !self.late.is_empty() {
             set_late_timer(cx);
         }
-    }
-
-    /// A peer sent only transactions that this node has already.
-    pub(super) fn on_copies(&self, cx: &mut Context, peers: &mut Peers, connection: ConnectionId) {
-        let full_links = peers.values().filter(|peer| peer.is_ready() && sends_in_full(peer)).count();
-        if cx.config.relay.mode() == RelayMode::Mixed && full_links > FULL_LINKS {
-            decline_transactions(cx, peers, connection);
-        }
-    }
-}
-
-/// Asks a peer to announce transactions instead of sending them. If this node is far behind, the peer holds them back altogether.
-pub(super) fn decline_transactions(cx: &mut Context, peers: &mut Peers, connection: ConnectionId) {
-    if let Some(peer) = peers.get_mut(&connection).filter(|peer| sends_in_full(peer)) {
-        peer.relay.declined = true;
-        peers.send(cx, connection, Message::AnnounceOnly);
     }
 }
 
@@ -258,11 +220,6 @@ fn relays(peer: &Peer) -> bool {
     peer.is_ready() && peer.capabilities.has(Capabilities::RELAY) && !peer.is_catching_up()
 }
 
-/// Whether a peer sends new transactions without a request.
-fn sends_in_full(peer: &Peer) -> bool {
-    peer.capabilities.has(Capabilities::ANNOUNCE_ONLY) && !peer.relay.declined
-}
-
 /// Time before transactions are announced to peers that do not get them in full; at most twice as long.
 fn late_time(cx: &Context) -> Duration {
     LATE_ANNOUNCEMENT.max(cx.config.timing.announce * 3)
@@ -288,14 +245,14 @@ mod tests {
         let now = fixture.cx.now;
         let peer = fixture.peers.get_mut(&connection).unwrap();
         let modes = [RelayMode::Push, RelayMode::Announce, RelayMode::Mixed];
-        let routes = |peer: &Peer, origin| modes.map(|mode| Route::to(peer, mode, origin, now));
+        let routes = |peer: &Peer, origin| modes.map(|mode| route(peer, mode, origin, now));
 
         assert_eq!(routes(peer, Origin::Peer), [InFull, Id, Id].map(Some), "an older node");
 
         peer.capabilities.0 |= Capabilities::ANNOUNCE_ONLY.0;
         assert_eq!(routes(peer, Origin::Peer), [InFull, Id, InFull].map(Some));
 
-        peer.relay.announce_only = true;
+        peer.relay.push.announce_only = true;
         assert_eq!(routes(peer, Origin::Peer), [InFull, Id, LateId].map(Some));
         assert_eq!(routes(peer, Origin::User), [InFull, Id, InFull].map(Some));
         assert_eq!(routes(peer, Origin::Traffic), [InFull, Id, InFull].map(Some));

@@ -7,7 +7,7 @@
 //! |---|---|
 //! | `blocks` | announces and serves blocks |
 //! | `transactions` | requests, checks and passes on transactions |
-//! | `announcements` | which peers get transactions in full, and which only their ids |
+//! | `announcements` | sends new transactions or their ids in batches |
 //! | `polls` | asks peers for the transactions that gossip has missed |
 //! | `rejections` | when a rejected transaction is worth fetching again |
 //! | `inventory` | recently announced transactions, and the peers that have them |
@@ -23,6 +23,7 @@ use super::limits::{
     LOADS_PER_PEER, MEMPOOL_ANSWER, OFFERED_TRANSACTIONS, REJECTIONS, SEEN_IDS, TRANSACTIONS_CHECKING, TRANSACTIONS_IN_FLIGHT,
 };
 use super::peers::{Peers, Sender};
+use super::pushers::{Feed, Pushers};
 use super::{Config, ConnectionId, Time};
 use crate::chain::{Mempool, TxId};
 use crate::small_map::SmallMap;
@@ -49,6 +50,8 @@ pub(crate) struct Relay {
     loads: SmallMap<u64, ConnectionId>,
     /// Which peers have accepted which blocks of this node: their ids combined.
     accepted: RecentIds,
+    /// Idle unless the mode is mixed.
+    pushers: Pushers,
     pace: Pace,
     /// Accepted transactions that are announced late, and since when.
     late: VecDeque<(Time, TxId)>,
@@ -67,6 +70,7 @@ impl Relay {
             polls: Polls::default(),
             loads: SmallMap::new(),
             accepted: RecentIds::default(),
+            pushers: Pushers::new(Feed::Transactions),
             pace: Pace::Idle { next_batch: Time(0) },
             late: VecDeque::new(),
             best: (Time(0), Vec::new()),

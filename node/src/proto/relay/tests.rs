@@ -103,8 +103,8 @@ fn peers_get_transactions_in_full_until_they_decline() {
     let sent = [1, 2, 3, 4].map(|n| kinds(&mut fixture, n));
     assert_eq!(sent, [vec![], vec![Transactions], vec![Transactions], vec![Announce]], "the last one is an older node");
 
-    fixture.peers.get_mut(&connection(2)).unwrap().relay.announce_only = true;
-    fixture.peers.get_mut(&connection(3)).unwrap().relay.announce_only = true;
+    fixture.peers.get_mut(&connection(2)).unwrap().relay.push.announce_only = true;
+    fixture.peers.get_mut(&connection(3)).unwrap().relay.push.announce_only = true;
     fixture.cx.now = fixture.cx.now + fixture.cx.config.timing.announce;
     let second = pay(1, 0, 5, 1);
     receive(&mut fixture, &mut relay, &mut mempool, 1, second);
@@ -136,7 +136,7 @@ fn redundant_copies_are_declined() {
 #[test]
 fn own_transaction_is_sent_to_all_peers() {
     let (mut fixture, mut relay, mut mempool) = mixed_fixture(2);
-    fixture.peers.iter_mut().for_each(|(_, peer)| peer.relay.announce_only = true);
+    fixture.peers.iter_mut().for_each(|(_, peer)| peer.relay.push.announce_only = true);
     relay.submit(&mut fixture.cx, &mut fixture.peers, pay(0, 0, 5, 1));
     assert!(check(&mut fixture, &mut relay, &mut mempool));
     assert_eq!([1, 2].map(|n| kinds(&mut fixture, n)), [vec![MessageKind::Transactions], vec![MessageKind::Transactions]]);

@@ -2,13 +2,14 @@
 //! mempool and announces them to other peers.
 
 use super::Relay;
-use super::announcements::decline_transactions;
 use crate::chain::{Hash256, Header, Mempool, Transaction, TransactionError, TxId};
+use crate::proto::config::RelayMode;
 use crate::proto::context::Context;
 use crate::proto::limits::{
     BACKLOG_POLLS, TRANSACTION_REQUEST, TRANSACTIONS_BYTES, TRANSACTIONS_CHECKING, TRANSACTIONS_IN_FLIGHT,
 };
 use crate::proto::payments::{Origin, Payments};
+use crate::proto::peer_data::Asked;
 use crate::proto::peers::{Peers, Sender};
 use crate::proto::timers::Timer;
 use crate::proto::{ConnectionId, Contribution, DropReason, Event, Misbehavior, Output, Requested, SubmitError, Time};
@@ -87,7 +88,7 @@ impl Relay {
         if let Some(peer) = peers.get_mut(&connection) {
             peer.relay.note_missed();
         }
-        decline_transactions(cx, peers, connection);
+        self.pushers.suspend(cx, peers, connection);
     }
 
     /// The node has caught up. It requests the transactions that it has missed from the healthiest peer, and shows its `tip` to those that
@@ -98,7 +99,11 @@ impl Relay {
         let Some(connection) = best else { return };
         self.missed_transactions = false;
 
-        let declined = peers.ready().filter(|(_, peer)| peer.relay.declined).map(|(connection, _)| *connection).collect();
+        let declined = peers
+            .ready()
+            .filter(|(_, peer)| peer.relay.push.asked == Asked::ToAnnounce)
+            .map(|(connection, _)| *connection)
+            .collect();
         peers.broadcast(cx, declined, Message::Headers { answer: false, headers: vec![*tip] });
         self.poll(cx, peers, connection);
     }
@@ -143,6 +148,7 @@ impl Relay {
         for id in requested {
             self.request_elsewhere(cx, peers, id, connection);
         }
+        self.pushers.invite_best(cx, peers);
     }
 
     /// Sends requested transactions from the mempool, each once, however often the request names it.
@@ -155,8 +161,8 @@ impl Relay {
         ids: &[TxId],
     ) {
         if let Some(peer) = peers.get_mut(&connection) {
-            // It missed them, so it gets later ones in full.
-            peer.relay.announce_only = false;
+            // It has missed them or invites this node, so it gets later ones in full.
+            peer.relay.push.announce_only = false;
         }
         let (mut requested, mut found, mut missing) = (BTreeSet::new(), Vec::new(), Vec::new());
         for id in ids.iter().filter(|id| requested.insert(**id)) {
@@ -196,8 +202,9 @@ impl Relay {
                 cx.report_dropped(Hash256(id.0), connection, DropReason::Duplicate);
             }
         }
-        if new.is_empty() {
-            self.on_copies(cx, peers, connection);
+        // Under load, nearly every batch has something new.
+        if cx.config.relay.mode() == RelayMode::Mixed && new.len() * 2 < transactions.len() {
+            self.pushers.on_duplicate(cx, peers, connection);
         }
         self.check(cx, peers.sender(connection), new, ids);
     }
@@ -211,6 +218,7 @@ impl Relay {
                 peer.relay.requested = peer.relay.requested.saturating_sub(1);
                 if Some(requested_from) == from {
                     peer.note_request(true);
+                    self.pushers.on_fetched(cx, peers, requested_from);
                 }
             }
         }
@@ -255,6 +263,7 @@ impl Relay {
                     Ok(()) => {
                         cx.event(Event::TransactionAccepted { id, from });
                         accepted.push(id);
+                        self.credit_sender(cx, peers, from, &transaction);
                     }
                     Err(error) => {
                         self.note_rejection(mempool, id, transaction.transfer.from, &error, from);
@@ -274,6 +283,17 @@ impl Relay {
         }
         self.announce(cx, peers, mempool, &accepted, origin);
         !accepted.is_empty()
+    }
+
+    /// Only accepted transactions count, so that a peer can't become a pusher by sending junk.
+    fn credit_sender(&mut self, cx: &mut Context, peers: &mut Peers, from: Option<ConnectionId>, transaction: &Transaction) {
+        if cx.config.relay.mode() == RelayMode::Mixed
+            && let Some(connection) = from
+            && let Some(peer) = peers.get(&connection)
+        {
+            let is_its_own = peer.id.account() == transaction.transfer.from;
+            self.pushers.on_first(cx, peers, connection, is_its_own);
+        }
     }
 
     /// Adds a transaction that this node has signed to the mempool. Returns whether that succeeded.
@@ -326,7 +346,7 @@ fn send_request(cx: &mut Context, peers: &mut Peers, connection: ConnectionId, i
     let Some(peer) = peers.get_mut(&connection) else { return };
     peer.relay.requested += ids.len();
     // It sends later ones in full.
-    peer.relay.declined = false;
+    peer.relay.push.asked = Asked::ToPush;
     for id in &ids {
         cx.set_timer(TRANSACTION_REQUEST, Timer::Transaction(*id));
     }

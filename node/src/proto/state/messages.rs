@@ -138,6 +138,7 @@ impl State {
                 }
                 relay.request_offered(cx, peers, mempool, connection);
                 sync.schedule(cx, peers);
+                self.protocols.on_not_found(cx, peers, connection, ids);
             }
             // They would take bandwidth from the download, and can't be checked against an old state anyway.
             Message::Transactions { .. } | Message::Announce { .. } if sync.is_catching_up() => {
@@ -152,11 +153,7 @@ impl State {
                 peers.serve(cx, connection, Message::Announce { ids });
             }
             Message::Announce { ids } => relay.on_announce(cx, peers, mempool, connection, ids),
-            Message::AnnounceOnly => {
-                if let Some(peer) = peers.get_mut(&connection) {
-                    peer.on_announce_only(cx, sync.ledger.height());
-                }
-            }
+            Message::AnnounceOnly => peers.on_announce_only(cx, connection, sync.ledger.height()),
             Message::GetData { ids } => relay.on_get_data(cx, peers, mempool, connection, ids),
             Message::Publish { .. }
             | Message::Custom { .. }

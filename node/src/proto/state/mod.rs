@@ -360,7 +360,7 @@ impl State {
             Timer::OwnMessages => self.protocols.deliver_own_messages(cx, peers, &self.sync.ledger),
             Timer::Receipt(number) => self.protocols.on_receipt_timer(cx, peers, &self.sync.ledger, number),
             Timer::AnnouncePublished => self.protocols.on_announce_timer(cx, peers),
-            Timer::MissingPublication(id) => self.protocols.on_missing_timer(cx, peers, id),
+            Timer::FetchPublished => self.protocols.on_fetch_timer(cx, peers),
             Timer::StoreRetry => self.storage.on_retry_timer(cx, &self.sync.ledger),
             Timer::Report(counters) => {
                 self.report_counters(counters);

@@ -124,6 +124,31 @@ fn peer_that_catches_up_gets_only_headers_until_it_is_near_the_tip() {
 }
 
 #[test]
+fn peer_that_only_seems_far_behind_is_asked_for_its_height() {
+    let mut test = TestNode::new(Config { timing: Timing::PUBLIC, ..Config::default() });
+    let blocks = chain_of(&test, INITIAL_DOWNLOAD as usize + 1);
+    test.complete_handshake(1);
+    connect_relaying(&mut test, 2, &[]);
+    report_height(&mut test, 2, 0);
+    announce(&mut test, &blocks);
+
+    test.receive(2, Message::AnnounceOnly);
+    report_height(&mut test, 2, blocks.len() as u64);
+
+    test.handle(Input::Command(Command::Submit(Box::new(pay(0, 0, 5, 1)))));
+    assert!(test.take_sent(2).iter().any(|message| matches!(**message, Message::Transactions { .. })));
+}
+
+/// Answers the pings to a peer.
+fn report_height(test: &mut TestNode, n: u64, height: u64) {
+    for message in test.take_sent(n) {
+        if let Message::Ping { nonce, .. } = *message {
+            test.receive(n, Message::TipPong { nonce, height });
+        }
+    }
+}
+
+#[test]
 fn slow_headers_are_requested_once_and_cost_no_other_peer_its_connection() {
     let mut test = newcomer();
     let blocks = chain_of(&test, 100);

@@ -30,6 +30,7 @@ mod neighbors;
 mod outbound;
 mod payments;
 mod pings;
+mod published;
 mod query_connections;
 mod repairs;
 mod slots;

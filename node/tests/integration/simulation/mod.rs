@@ -16,6 +16,7 @@ mod dishonest;
 mod downloads;
 mod events;
 mod finality;
+mod gossip;
 mod healing;
 mod long_chains;
 mod newcomers;

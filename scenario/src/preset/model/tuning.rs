@@ -28,7 +28,7 @@ pub struct Relay {
     pub fan_out: u32,
     /// Send transactions in full ("push"), as ids first ("announce"), or in full until a peer has other sources ("mixed").
     pub transactions: TransactionRelay,
-    /// How long to batch new transactions. With "mixed", the first ones after a pause go out at once.
+    /// How long to batch new transactions. With "mixed", the first ones after a pause go out at once, and the default is 5ms in both profiles.
     #[schemars(extend("x-default" = "5ms, or 2s with the public profile"))]
     #[schemars(schema_with = "duration", extend("maximum" = MAX_LATENCY.as_secs()))]
     pub delay: Option<Duration>,
@@ -272,6 +272,7 @@ impl Tuning {
         config.relay.push_transactions = relay.transactions == TransactionRelay::Push;
         config.relay.announce_transactions = relay.transactions == TransactionRelay::Announce;
         config.relay.mesh = relay.mesh as usize;
+        config.has_explicit_delay |= relay.delay.is_some();
         set(&mut config.bandwidth.total, relay.bandwidth, limit);
         set(&mut config.bandwidth.peer, relay.peer_bandwidth, limit);
         set(&mut config.sync.mode, sync.mode, |mode| match mode {

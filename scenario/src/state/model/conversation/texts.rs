@@ -16,7 +16,7 @@ use std::ops::Range;
 /// Fields that are amounts of coins.
 const AMOUNTS: [&str; 3] = ["amount", "balance", "fee"];
 /// What each bit of a handshake's capabilities stands for.
-const CAPABILITIES: [(Capabilities, &str); 17] = [
+const CAPABILITIES: [(Capabilities, &str); 18] = [
     (Capabilities::RELAY, "payments"),
     (Capabilities::DHT, "node lookups"),
     (Capabilities::QUERY, "one query only"),
@@ -34,6 +34,7 @@ const CAPABILITIES: [(Capabilities, &str); 17] = [
     (Capabilities::PUNCHING, "hole punching"),
     (Capabilities::LOCAL_ADDRESSES, "local addresses"),
     (Capabilities::TIP_PONGS, "tips in pongs"),
+    (Capabilities::PROMPT_FETCHES, "prompt fetches"),
 ];
 
 /// One field of a frame, in words.

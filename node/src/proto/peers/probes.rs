@@ -1,0 +1,111 @@
+//! Notices when pushed items queue up on their way to a peer, so that redundant copies never crowd out needed ones.
+//!
+//! The queue can be in the outbox, the socket or a router. Ordinary pings overtake the outbox and can be minutes apart, so a
+//! *probe* follows the items: a ping with their low priority. If its pong is late, the peer gets only ids, and fetches what it needs,
+//! until a later probe is on time.
+
+use super::Peers;
+use crate::proto::context::Context;
+use crate::proto::{ConnectionId, Time};
+use crate::wire::{Message, Priority};
+use std::time::Duration;
+
+/// The least that is pushed between two probes, which keeps their cost near one percent.
+const PROBE_BYTES: usize = 8 << 10;
+/// The least time between two probes.
+const PROBE_INTERVAL: Duration = Duration::from_secs(1);
+/// By how much a probe may exceed the round trip of the idle link. One retransmission usually fits.
+const LONGEST_QUEUE: Duration = Duration::from_millis(500);
+/// A probe counts with at most this round trip, so that an outage doesn't distort it for long.
+const LONGEST_TRIP: Duration = Duration::from_secs(2);
+/// Time from a late probe to the next one.
+const PAUSE: Duration = Duration::from_secs(20);
+
+#[derive(Clone, Copy)]
+struct Probe {
+    nonce: u64,
+    deadline: Time,
+    follows_late_one: bool,
+}
+
+#[derive(Default)]
+pub(crate) struct Probes {
+    /// Bytes pushed since the last probe.
+    pushed: usize,
+    last_probe: Time,
+    /// The last probe, unless it was answered in time.
+    probe: Option<Probe>,
+    /// The round trip without any queue.
+    pub(crate) idle_trip: Option<Duration>,
+    /// The round trip of the last few probes and pings. It follows a change much sooner than the smoothed one.
+    pub(crate) round_trip: Option<Duration>,
+}
+
+impl Probes {
+    pub(crate) fn is_congested(&self, now: Time) -> bool {
+        self.probe.is_some_and(|probe| probe.follows_late_one || probe.deadline < now)
+    }
+
+    /// Returns the nonce of a probe if one is due.
+    fn on_pushed(&mut self, cx: &mut Context, bytes: usize) -> Option<u64> {
+        self.pushed += bytes;
+        let is_due = match self.probe {
+            Some(probe) => cx.now >= probe.deadline + PAUSE,
+            None => self.pushed >= PROBE_BYTES && cx.now.since(self.last_probe) >= probe_interval(cx),
+        };
+        if !is_due {
+            return None;
+        }
+
+        let idle_trip = self.idle_trip.as_mut()?;
+        // The last probe may have been late because the link has become longer, not fuller.
+        let follows_late_one = self.probe.is_some();
+        if follows_late_one {
+            *idle_trip += LONGEST_QUEUE / 4;
+        }
+
+        let nonce = cx.next_request();
+        self.probe = Some(Probe { nonce, deadline: cx.now + *idle_trip + LONGEST_QUEUE, follows_late_one });
+        self.last_probe = cx.now;
+        self.pushed = 0;
+        Some(nonce)
+    }
+
+    pub(super) fn note_round_trip(&mut self, trip: Duration) {
+        self.idle_trip = Some(self.idle_trip.map_or(trip, |idle| idle.min(trip)));
+        self.round_trip = Some(self.round_trip.map_or(trip, |earlier| (earlier + trip) / 2));
+    }
+
+    pub(super) fn on_pong(&mut self, nonce: u64, now: Time) {
+        let Some(probe) = self.probe.filter(|probe| probe.nonce == nonce) else { return };
+        self.note_round_trip(now.since(self.last_probe).min(LONGEST_TRIP));
+        if now <= probe.deadline {
+            self.probe = None;
+        }
+    }
+}
+
+/// Peers probably limit unrequested messages as this node does. Probes take at most a tenth of that.
+fn probe_interval(cx: &Context) -> Duration {
+    PROBE_INTERVAL.max(Duration::from_secs(10 / cx.config.limits.message_rate.max(1)))
+}
+
+impl Peers {
+    /// The mean of the recent round trips.
+    pub(crate) fn typical_round_trip(&self) -> Duration {
+        let trips = self.values().filter_map(|peer| peer.probes.round_trip);
+        let count = trips.clone().count().max(1);
+        trips.sum::<Duration>() / count as u32
+    }
+
+    /// Sends the probes that are due before some peers get new items. `bytes` of them are pushed, which is none for ids.
+    pub(crate) fn probe(&mut self, cx: &mut Context, to: &[ConnectionId], bytes: usize) {
+        for connection in to {
+            if let Some(peer) = self.get_mut(connection)
+                && let Some(nonce) = peer.probes.on_pushed(cx, bytes)
+            {
+                self.broadcast_with_priority(cx, vec![*connection], Message::Ping { nonce, time: cx.clock() }, Priority::Low);
+            }
+        }
+    }
+}

@@ -1,0 +1,180 @@
+//! What a node pushes, announces and fetches of published messages.
+
+use super::*;
+use crate::proto::limits::{PUBLICATIONS, PUBLISH_BURST, PUBLISH_RATE, PUSHED_DATA};
+use crate::wire::MessageKind::{self, AnnouncePublished, GetPublished, Prune, Publish};
+
+const CURRENT: Capabilities = Capabilities(Capabilities::PEER.0 | Capabilities::PROMPT_FETCHES.0);
+/// As in 0.1.5.
+const OLDER: Capabilities = Capabilities::PEER;
+
+/// The peers are numbered from 1.
+fn node_with(relay: Relay, peers: &[Capabilities]) -> TestNode {
+    let mut test = TestNode::new(Config { relay, timing: Timing::PUBLIC, discovery: Discovery::FIXED, ..Config::default() });
+    for (n, capabilities) in (1..).zip(peers) {
+        test.connect(n);
+        let hello = Hello { capabilities: *capabilities, ..test.hello(n, 0, 0) };
+        test.receive(n.into(), Message::Handshake { hello });
+    }
+    test.sent.clear();
+    test
+}
+
+fn node(peers: &[Capabilities]) -> TestNode {
+    node_with(Relay::default(), peers)
+}
+
+fn message(nonce: u64, bytes: usize) -> Message {
+    Message::Publish { origin: NodeId::default(), nonce, topic: String::new(), kind: String::new(), data: vec![0; bytes].into() }
+}
+
+fn id(nonce: u64, bytes: usize) -> Hash256 {
+    protocols::publication_id(&NodeId::default(), nonce, ["", ""], &vec![0; bytes])
+}
+
+fn kinds(test: &mut TestNode, to: u64) -> Vec<MessageKind> {
+    test.take_sent(to).iter().map(|message| message.kind()).collect()
+}
+
+fn requests(test: &mut TestNode, to: u64) -> Vec<Hash256> {
+    let mut requested = Vec::new();
+    for message in test.take_sent(to) {
+        if let Message::GetPublished { ids } = &*message {
+            requested.extend(ids);
+        }
+    }
+    requested
+}
+
+fn publish(test: &mut TestNode, bytes: usize) {
+    test.handle(Input::Command(Command::Publish { topic: String::new(), kind: String::new(), data: vec![0; bytes] }));
+}
+
+#[test]
+fn large_message_is_pushed_only_to_older_peers() {
+    let mut test = node(&[CURRENT, OLDER]);
+    publish(&mut test, PUSHED_DATA);
+    publish(&mut test, PUSHED_DATA + 1);
+    assert_eq!(kinds(&mut test, 1), [Publish, AnnouncePublished]);
+    assert_eq!(kinds(&mut test, 2), [Publish, Publish]);
+}
+
+#[test]
+fn older_peer_is_declined_for_a_large_duplicate() {
+    let mut test = node(&[OLDER, OLDER]);
+    test.receive(1, message(0, PUSHED_DATA + 1));
+    test.receive(2, message(0, PUSHED_DATA + 1));
+    assert_eq!(kinds(&mut test, 2), [Publish, Prune]);
+}
+
+#[test]
+fn request_invites_pushes_if_it_is_empty_or_from_an_older_peer() {
+    for (peer, ids, is_invitation) in [(CURRENT, vec![], true), (CURRENT, vec![id(0, 1)], false), (OLDER, vec![id(0, 1)], true)] {
+        let mut test = node(&[CURRENT, peer]);
+        test.receive(1, message(0, 1));
+        test.receive(2, Message::Prune);
+        test.receive(2, Message::GetPublished { ids });
+        test.sent.clear();
+
+        test.receive(1, message(1, 1));
+        assert_eq!(kinds(&mut test, 2).contains(&Publish), is_invitation);
+    }
+}
+
+#[test]
+fn mesh_limits_only_the_first_messages_of_a_publisher() {
+    let mut test = node_with(Relay { mesh: 2, ..Relay::default() }, &[CURRENT; 5]);
+    let mut receivers = Vec::new();
+    for _ in 0..9 {
+        publish(&mut test, 1);
+        receivers.push((1..=5).filter(|n| kinds(&mut test, *n) == [Publish]).count());
+    }
+    assert_eq!(receivers, [2, 2, 2, 2, 2, 2, 2, 2, 5]);
+}
+
+#[test]
+fn peer_that_goes_on_pushing_is_declined_again() {
+    let mut test = node(&[OLDER; 4]);
+    for nonce in 0..20 {
+        for n in 1..=4 {
+            test.receive(n, message(nonce, 1));
+        }
+    }
+    let declined: Vec<_> = test.sent.iter().filter(|(_, message)| message.kind() == Prune).map(|(to, _)| *to).collect();
+    assert_eq!(declined, [declined[0]; 2]);
+}
+
+#[test]
+fn missing_message_is_requested_from_each_holder_in_turn() {
+    let mut test = node(&[CURRENT; 4]);
+    let ids = vec![id(0, 1)];
+    for n in 1..=4 {
+        test.receive(n, Message::AnnouncePublished { ids: ids.clone() });
+    }
+    assert_eq!(requests(&mut test, 1), ids);
+    assert!(test.sent.is_empty());
+
+    test.receive(1, Message::NotFound { ids: ids.clone() });
+    test.wait(SECOND / 10);
+    assert_eq!(requests(&mut test, 2), ids);
+
+    test.handle(Input::Disconnected { connection: connection(2), reason: DisconnectReason::ConnectionReset });
+    test.wait(SECOND / 10);
+    assert_eq!(requests(&mut test, 3), ids);
+    assert_eq!(requests(&mut test, 4), []);
+
+    test.wait(SECOND * 3 / 2);
+    assert_eq!(requests(&mut test, 4), ids);
+}
+
+#[test]
+fn peer_that_withholds_a_message_gets_no_requests_for_a_while() {
+    let mut test = node(&[CURRENT]);
+    test.receive(1, Message::AnnouncePublished { ids: vec![id(0, 1)] });
+    test.wait(2 * SECOND);
+    test.receive(1, Message::AnnouncePublished { ids: vec![id(1, 1)] });
+    assert_eq!(requests(&mut test, 1), [id(0, 1)]);
+
+    test.wait(10 * SECOND);
+    assert_eq!(requests(&mut test, 1), [id(1, 1)]);
+}
+
+#[test]
+fn message_that_is_no_longer_kept_is_not_found() {
+    let mut test = node(&[CURRENT]);
+    test.receive(1, message(0, 1));
+    for _ in 1..PUBLICATIONS {
+        publish(&mut test, 1);
+    }
+
+    for answer in [Publish, MessageKind::NotFound] {
+        test.sent.clear();
+        test.receive(1, Message::GetPublished { ids: vec![id(0, 1)] });
+        assert_eq!(kinds(&mut test, 1), [answer]);
+        publish(&mut test, 1);
+    }
+}
+
+/// One more is turned away than the sender can have kept.
+#[test]
+fn messages_beyond_the_rate_are_fetched_within_it() {
+    let mut test = node(&[CURRENT]);
+    let end = PUBLISH_BURST + PUBLICATIONS as u64 + 1;
+    for nonce in 0..end {
+        test.receive(1, message(nonce, 1));
+    }
+
+    let first = PUBLISH_BURST + 1;
+    let mut next = first;
+    for tenths in 0..50 {
+        for requested in requests(&mut test, 1) {
+            assert_eq!(requested, id(next, 1));
+            test.receive(1, message(next, 1));
+            next += 1;
+        }
+        assert!(next - first <= PUBLISH_RATE * tenths / 10);
+        test.wait(SECOND / 10);
+    }
+    assert_eq!(next, end);
+    assert!(!kinds(&mut test, 1).contains(&GetPublished));
+}
