@@ -2,10 +2,11 @@
 //!
 //! These scenarios are harsher than the others, and cross the nodes' limits. After their faults, the traffic stops and a connected *core*
 //! of the nodes works again. All others stay broken, so that no lucky restart repairs anything. The core then has to keep the
-//! `promises` within [`Trial::healing_time`].
+//! `promises` within [`Trial::healing_time`]. Some trials end with a `flood` of published messages.
 //!
 //! To repeat one seed: `SEEDS=7..8 cargo test --test integration by_hand_many_networks_heal -- --ignored --nocapture`
 
+mod flood;
 mod promises;
 mod run;
 mod trial;
@@ -34,7 +35,7 @@ fn seeds_from_environment() -> Option<Range<u64>> {
     Some(first.parse().unwrap()..end.parse().unwrap())
 }
 
-/// Between them, these lose payments, announcements and stored blocks.
+/// Between them, these lose payments, announcements, stored blocks and published messages.
 #[test]
 fn networks_heal() {
     check_seeds([1, 3, 4, 20]);

@@ -20,6 +20,10 @@ pub(super) enum Broken {
     Ban { node: u32, reason: String },
     #[error("n{node} exceeds a limit: {limit}")]
     Limit { node: u32, limit: String },
+    #[error("{missing} deliveries of published messages are missing")]
+    Messages { missing: usize },
+    #[error("a spammer isn't banned")]
+    Spammer,
 }
 
 pub(super) struct Promises {

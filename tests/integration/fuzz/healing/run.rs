@@ -1,5 +1,6 @@
 //! Plays the faults of a trial while users pay, and then waits for its core to heal.
 
+use super::flood;
 use super::promises::{Broken, Promises, state_of};
 use super::trial::Trial;
 use crate::fuzz::check::Player;
@@ -42,6 +43,10 @@ pub(super) fn play(trial: &Trial) -> Result<Duration, Broken> {
         }
     }
     run.wait_for(&mut promises, Promises::check_all)?;
+
+    if trial.ends_with_flood {
+        flood::check(run.player.simulation_mut(), trial.core.clone())?;
+    }
     Ok(run.now - trial.duration)
 }
 

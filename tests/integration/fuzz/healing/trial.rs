@@ -37,6 +37,8 @@ pub(super) struct Trial {
     pub quirks: Vec<Quirks>,
     /// Whether the core has to agree on the best chain before anybody mines on it.
     pub pauses_mining: bool,
+    /// A flood takes longer than all the rest, so few trials have one.
+    pub ends_with_flood: bool,
 }
 
 /// What a preset can't say about a node.
@@ -118,6 +120,7 @@ impl Trial {
             core,
             quirks: (0..nodes).map(|_| Quirks::draw(rng)).collect(),
             pauses_mining: rng.random(),
+            ends_with_flood: seed.is_multiple_of(10),
         };
         if rng.random_ratio(1, 4) {
             trial.use_public_timing();
