@@ -16,11 +16,11 @@ const CALM_AFTER_CHAOS: &str = "expect = [{ what = 'connected', at_least = 2, fr
 
 /// These notice a change that alters what the nodes do, or when. If yours is meant to, pin the new hashes in the same commit.
 const TRACE_HASHES: [(&str, &str); 5] = [
-    ("hello", "d7bbbdc298e24f4dec63bf6e15b6be5201ce19c7d3bbd2f587dac5aca1721b0e"),
-    ("partition-heal", "9a8f2931df87b32955bf9bbb644899d4a7379d16efc0db91bcb7cc6d8295ca99"),
-    ("double-spend", "924e33a8dbe7ed3cf5a533c8759439f4222cf8c1a1f1dfdf56d9703feff41c03"),
-    ("churn", "ddda9a8fd759836677af1c3cc879d8e146a423922bf7bc5f951e8dcbab731482"),
-    ("chaos", "cd59db0f643e300dc2c9dd4c26d0cd833dfaf871ef6e52aade14c047193a2399"),
+    ("hello", "295ed7ef16e8a42a2cfdfda7a400ea29bf94c31fba20e4b4a5447f218eecc9d7"),
+    ("partition-heal", "a3d1e636f36c76b5ec9569aeada092a5f52344369f0fb8568420c79d0169534b"),
+    ("double-spend", "bb5e9ede4d5a4064fd94b7c26e22af32383efa0ccc67318dcd6e61cc037c3816"),
+    ("churn", "226068d2218c0c0b23a9fc2fc141fe47b527774fe0c6f68648a0068a736622b0"),
+    ("chaos", "b196cab06a48002a16ac5975886bdf8de8c639b9ff8ce223bf5f400ce2277f8c"),
 ];
 
 /// Other math libraries give other runs.

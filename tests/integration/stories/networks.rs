@@ -45,12 +45,12 @@ fn named_node_has_a_label_in_every_picture_of_the_network() {
 #[test]
 #[ignore = "slow: .ci/run runs it"]
 fn peers_are_those_of_the_node_that_the_note_is_about() {
-    let mut presenter = Presenter::of_demo(&demo("spam", &["timeline.0.select = 'n0'"]));
+    let mut presenter = Presenter::of_demo(&demo("spam", &["timeline.0.select = 'n3'"]));
     for words in ["has cut the reputation", "has banned"] {
         presenter.go_to(words);
         let note = presenter.note();
         let judge = note.split(' ').next().unwrap();
-        assert_ne!(judge, "n0", "the story selects that node anyway");
+        assert_ne!(judge, "n3", "the story selects that node anyway");
 
         let picture = presenter.picture(PROJECTOR);
         assert!(picture.contains(&format!("Peers of {judge} ")), "{note}\n{picture}");
