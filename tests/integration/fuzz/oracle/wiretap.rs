@@ -3,7 +3,7 @@
 use super::diary::Diary;
 use super::tally::Tally;
 use rumormill_node::chain::{BlockId, NodeId, Tip};
-use rumormill_node::proto::{Command, ConnectionId, Event, Input, NodeBehavior, Output, State, Time};
+use rumormill_node::proto::{Command, ConnectionId, Event, Input, NodeBehavior, Output, Priority, State, Time};
 use rumormill_node::wire::{Capabilities, Message, encoded_len};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex};
@@ -121,10 +121,10 @@ impl NodeBehavior for Wiretap {
         tape.diary.note_outputs(now, &out[first_output..], handshake, self.node.state());
         tape.tally_tip(self.node.state());
         for output in &mut out[first_output..] {
-            if let Output::Send { to, message, .. } = output {
+            if let Output::Send { to, message, priority } = output {
                 self.disguise.hide_capabilities(message);
                 self.disguise.boast(message);
-                tape.note_sent(now, to, message);
+                tape.note_sent(now, to, message, *priority);
             } else if let Output::Event(event) = output {
                 tape.note_conduct(event);
             }
@@ -219,13 +219,16 @@ impl Tape {
         }
     }
 
-    fn note_sent(&mut self, now: Time, to: &[ConnectionId], message: &Message) {
+    fn note_sent(&mut self, now: Time, to: &[ConnectionId], message: &Message, priority: Priority) {
         for connection in to {
             let Some(wire) = self.run.wires.get_mut(connection) else { continue };
             wire.bytes.1 += encoded_len(message) as u64;
             wire.messages.1 += 1;
             wire.kind(message).1 += encoded_len(message) as u64;
-            if let Message::Ping { nonce, .. } = message {
+            // A probe for congestion waits behind payments, so it isn't the ping that users see.
+            if let Message::Ping { nonce, .. } = message
+                && priority == Priority::Critical
+            {
                 wire.ping = Some((*nonce, now));
             }
         }
