@@ -16,7 +16,7 @@ const PROBE_BYTES: usize = 8 << 10;
 const PROBE_INTERVAL: Duration = Duration::from_secs(1);
 /// By how much a probe may exceed the round trip of the idle link. One retransmission usually fits.
 const LONGEST_QUEUE: Duration = Duration::from_millis(500);
-/// A probe counts with at most this round trip, so that an outage doesn't distort it for long.
+/// A probe counts with at most this round trip, or that of the idle link, so that an outage doesn't distort the estimate.
 const LONGEST_TRIP: Duration = Duration::from_secs(2);
 /// Time from a late probe to the next one.
 const PAUSE: Duration = Duration::from_secs(20);
@@ -78,7 +78,8 @@ impl Probes {
 
     pub(super) fn on_pong(&mut self, nonce: u64, now: Time) {
         let Some(probe) = self.probe.filter(|probe| probe.nonce == nonce) else { return };
-        self.note_round_trip(now.since(self.last_probe).min(LONGEST_TRIP));
+        let longest = LONGEST_TRIP.max(self.idle_trip.unwrap_or_default());
+        self.note_round_trip(now.since(self.last_probe).min(longest));
         if now <= probe.deadline {
             self.probe = None;
         }

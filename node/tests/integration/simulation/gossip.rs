@@ -168,3 +168,11 @@ fn pushing_resumes_after_congestion() {
     network.send(MESSAGES, 400);
     assert_stretch(&network.measure(MESSAGES, 48), 1.15);
 }
+
+#[test]
+fn very_long_link_is_not_taken_for_a_congested_one() {
+    let timing = Timing { connect: 20 * SECOND, handshake: 20 * SECOND, ..Timing::PUBLIC };
+    let mut network = Network::new(random_links(2, 1, 1_500..=1_500), &Config { timing, ..public() });
+    network.sim.run_for(20 * SECOND);
+    assert_stretch(&network.measure(MESSAGES, 300), 1.15);
+}
