@@ -1,4 +1,4 @@
-//! Notices when pushed items queue up on their way to a peer, so that redundant copies never crowd out needed ones.
+//! Notices when pushed items queue up on their way to a peer, so that redundant copies don't crowd out needed ones.
 //!
 //! The queue can be in the outbox, the socket or a router. Ordinary pings overtake the outbox and can be minutes apart, so a
 //! *probe* follows the items: a ping with their low priority. If its pong is late, the peer gets only ids, and fetches what it needs,

@@ -285,7 +285,7 @@ impl Relay {
         !accepted.is_empty()
     }
 
-    /// Only accepted transactions count, so that a peer can't become a pusher by sending junk.
+    /// Only accepted transactions count, so that a peer can't raise its share by sending junk.
     fn credit_sender(&mut self, cx: &mut Context, peers: &mut Peers, from: Option<ConnectionId>, transaction: &Transaction) {
         if cx.config.relay.mode() == RelayMode::Mixed
             && let Some(connection) = from

@@ -37,7 +37,7 @@ pub(super) struct Trial {
     pub quirks: Vec<Quirks>,
     /// Whether the core has to agree on the best chain before anybody mines on it.
     pub pauses_mining: bool,
-    /// A flood takes longer than all the rest, so few trials have one.
+    /// A flood is expensive to simulate, so few trials have one.
     pub ends_with_flood: bool,
 }
 
