@@ -1,9 +1,11 @@
 //! Joining a chain: `cargo bench --bench sync`
 //!
 //! Each figure is followed by its reference from the same run. With `-- lines`, it only prints the table of shared lines, which is in
-//! virtual time, and so the same on every machine.
+//! virtual time, and so the same on every machine. With `-- newcomers`, it only prints their table.
 
 #![allow(clippy::disallowed_methods, reason = "benchmarks use the real clock")]
+
+mod newcomers;
 
 use rumormill_node::Node;
 use rumormill_node::chain::{AccountId, Block, ChainId, ChainSpec, KeyPair, Ledger, Need, Snapshot, Transfer, ValidationJob};
@@ -11,6 +13,7 @@ use rumormill_node::link::LinkConditions;
 use rumormill_node::proto::{Command, Config, Discovery, Event, Sync, SyncMode, Time};
 use rumormill_node::sim::Simulation;
 use rumormill_node::store::{Batch, DataDirectory, MemoryStore, Store};
+use rumormill_node::testing::bench::processor_time;
 use rumormill_node::wire::{Message, encoded_len};
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
@@ -68,10 +71,10 @@ fn store(chain: &Chain) -> Box<dyn Store> {
     Box::new(store)
 }
 
-/// Four nodes with this chain, which listen on loopback.
-async fn start_peers(chain: &Chain) -> Vec<Node> {
+/// Nodes with this chain, which listen on loopback.
+async fn start_peers(chain: &Chain, count: usize) -> Vec<Node> {
     let mut peers = Vec::new();
-    for _ in 0..4 {
+    for _ in 0..count {
         peers.push(Node::builder((*chain.spec).clone()).listen(([127, 0, 0, 1], 0)).store(store(chain)).spawn().await.unwrap());
     }
     peers
@@ -85,7 +88,7 @@ async fn stop(nodes: Vec<Node>) {
 
 /// The time until a new node has this height, from four peers over Noise on loopback. It keeps its chain in memory.
 async fn join(chain: &Chain, mode: SyncMode) -> Duration {
-    let peers = start_peers(chain).await;
+    let peers = start_peers(chain, 4).await;
     let config = Config {
         bootstrap: peers.iter().filter_map(|peer| peer.address()).collect(),
         sync: Sync { mode, ..Sync::default() },
@@ -101,29 +104,41 @@ async fn join(chain: &Chain, mode: SyncMode) -> Duration {
 }
 
 async fn reach(node: &Node, height: u64) {
-    let mut events = node.events();
     while node.tip().await.unwrap().height < height {
-        // Every new tip is an event.
-        events.next().await.unwrap();
+        // A query after every event would cost as much as an empty block.
+        tokio::time::sleep(Duration::from_millis(5)).await;
     }
 }
 
 /// The argument of a process that runs [`join_alone`], before the height and the addresses of the peers.
 const JOIN: &str = "--join";
 
-/// The memory that a process with a single node needs at most, in MiB, while the node joins and keeps its chain on disk.
+/// What a process with a single node needs while the node joins and keeps its chain on disk.
+struct Cost {
+    most_mebibytes: u64,
+    processor_time: Duration,
+}
+
 async fn memory_to_join(chain: &Chain) -> String {
-    let peers = start_peers(chain).await;
+    let peers = start_peers(chain, 4).await;
+    let cost = join_in_own_process(chain, &peers).await;
+    stop(peers).await;
+    format!("{} MiB", cost.most_mebibytes)
+}
+
+async fn join_in_own_process(chain: &Chain, peers: &[Node]) -> Cost {
     let mut process = std::process::Command::new(std::env::current_exe().unwrap());
     process.arg(JOIN).arg(chain.batch.blocks.len().to_string());
     process.args(peers.iter().filter_map(|peer| peer.address()).map(|address| address.to_string()));
     let output = tokio::task::spawn_blocking(move || process.output()).await.unwrap().unwrap();
     assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
-    stop(peers).await;
-    String::from_utf8(output.stdout).unwrap()
+
+    let text = String::from_utf8(output.stdout).unwrap();
+    let (memory, millis) = text.split_once(' ').unwrap();
+    Cost { most_mebibytes: memory.parse().unwrap(), processor_time: Duration::from_millis(millis.parse().unwrap()) }
 }
 
-/// Joins, and prints the most memory that this process needed. Linux only.
+/// Joins, and prints the [`Cost`] of this process. Linux only.
 async fn join_alone(mut arguments: impl Iterator<Item = String>) {
     let height = arguments.next().unwrap().parse().unwrap();
     let config = Config { bootstrap: arguments.map(|address| address.parse().unwrap()).collect(), ..Config::default() };
@@ -136,7 +151,7 @@ async fn join_alone(mut arguments: impl Iterator<Item = String>) {
     let status = std::fs::read_to_string("/proc/self/status").unwrap_or_default();
     let most = status.lines().find_map(|line| line.strip_prefix("VmHWM:"));
     let most = most.and_then(|line| line.split_whitespace().next()?.parse::<u64>().ok());
-    print!("{} MiB", most.unwrap_or(0) / 1_024);
+    print!("{} {}", most.unwrap_or(0) / 1_024, processor_time().unwrap_or_default().as_millis());
 }
 
 /// The virtual time until a new node has the tip, from peers with links of 10 MB/s.
@@ -245,10 +260,17 @@ fn main() {
         return runtime.block_on(join_alone(arguments));
     }
 
+    if std::env::args().any(|argument| argument == "newcomers") {
+        return runtime.block_on(newcomers::print_table(scaled));
+    }
+
     print_shared_lines(scaled);
     if std::env::args().any(|argument| argument == "lines") {
         return;
     }
+
+    println!();
+    runtime.block_on(newcomers::print_table(scaled));
 
     println!("\n| Download from four peers over Noise | Time | In-memory validation alone | Ratio |");
     println!("|---|---|---|---|");
