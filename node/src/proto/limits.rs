@@ -324,6 +324,14 @@ pub const EAGER_BACKLOG: usize = 16 * 1024;
 pub const KNOWN_BLOCKS_PER_PEER: usize = 64;
 /// Limit of blocks that are read from the store for one peer at a time.
 pub const LOADS_PER_PEER: usize = 32;
+/// Requests for blocks that wait for each peer: the most that any version can be set to make. One `NotFound` can decline them all.
+pub(super) const QUEUED_REQUESTS: usize = crate::wire::limits::MAX_IDS;
+/// Bytes of blocks that are on their way to a peer: what it [requests](REQUESTED_BYTES) on purpose, and what it has yet to confirm.
+pub(super) const UNCONFIRMED_BYTES: usize = REQUESTED_BYTES + 2 * MARKED_BYTES;
+/// Bytes of blocks that one ping confirms.
+pub(super) const MARKED_BYTES: usize = 1 << 20;
+/// Requests that still wait once that limit is reached. They keep the line busy until the peer asks again.
+pub(super) const KEPT_REQUESTS: usize = 4;
 
 /// Limit of bodies requested from one peer at a time.
 pub const BODIES_PER_PEER: usize = 16;

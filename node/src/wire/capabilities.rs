@@ -42,6 +42,8 @@ impl Capabilities {
     /// Fetches announced published messages at once, so large ones needn't be pushed to it. Only its empty requests ask
     /// for pushes.
     pub const PROMPT_FETCHES: Self = Self(1 << 17);
+    /// Queues requests for blocks and answers them in order, so a `NotFound` out of turn only means that it is busy.
+    pub const QUEUED_BLOCKS: Self = Self(1 << 18);
     /// What every peer of this version supports.
     pub const PEER: Self = Self(
         Self::RELAY.0

@@ -4,6 +4,7 @@
 
 mod header_states;
 mod refused_chain;
+mod uploads;
 
 pub(crate) use header_states::{Credibility, HeaderFlow, Side};
 pub(crate) use refused_chain::RefusedChain;
@@ -21,6 +22,7 @@ use crate::wire::{Hello, PeerAddress};
 use std::collections::VecDeque;
 use std::net::{IpAddr, SocketAddr};
 use std::time::Duration;
+use uploads::Uploads;
 
 /// What `pushers` knows about a peer, for one kind of item.
 #[derive(Default)]
@@ -58,8 +60,7 @@ pub(crate) struct PeerRelay {
     pub(crate) held_until_height: u64,
     /// Number of transactions requested from the peer.
     pub(crate) requested: usize,
-    /// Blocks that are being read from the store for the peer.
-    pub(crate) loads: usize,
+    pub(crate) uploads: Uploads,
     /// Announced transactions that wait for a request, the oldest first.
     pub(crate) offered: VecDeque<TxId>,
     /// After how many more blocks the peer is polled out of turn.
@@ -233,6 +234,9 @@ pub(crate) struct PeerSync {
     /// trip.
     pub(crate) body_time: Duration,
     pub(crate) throughput: Throughput,
+    /// Whether it has sent a requested body since its last ping. The next one may ask to confirm that, and is exempt from the limit
+    /// on unrequested messages.
+    pub(crate) may_send_marker: bool,
     /// Whether the last body was not sent in time.
     pub(crate) withholding: bool,
     /// Announced blocks that the peer did not send in time and that were then requested from others.

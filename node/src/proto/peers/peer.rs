@@ -359,6 +359,7 @@ impl Peer {
     /// Counts a received message.
     pub(crate) fn check_rate(&mut self, cx: &Context, message: &Message) -> Allowance {
         let unrequested = match message.kind().unrequested() {
+            Unrequested::Always if message.kind() == MessageKind::Ping => !std::mem::take(&mut self.sync.may_send_marker),
             Unrequested::Always => true,
             Unrequested::UnlessAnswer if message.kind() == MessageKind::Peers => {
                 !(message.is_answer() && self.discovery.addresses_requested)

@@ -1,4 +1,4 @@
-//! Announces new blocks, and serves blocks.
+//! Announces new blocks, and serves their compact form.
 //!
 //! A new tip goes to each peer that is not known to have it, in one of four forms. The *first* peers are the `fan_out` ones with the best
 //! reputation, among those that get no proof. The first row that applies decides:
@@ -15,9 +15,9 @@
 use super::Relay;
 use crate::chain::{Block, BlockId, Hash256, Header, Ledger, Mempool, Seal, Transaction};
 use crate::proto::context::Context;
-use crate::proto::limits::{COMPACT_BLOCK_BYTES, EAGER_BLOCK_BYTES, LOADS_PER_PEER};
+use crate::proto::limits::{COMPACT_BLOCK_BYTES, EAGER_BLOCK_BYTES};
 use crate::proto::peers::{Peer, Peers};
-use crate::proto::{ConnectionId, Event, Output, Time};
+use crate::proto::{ConnectionId, Event, Time};
 use crate::small_map::SmallMap;
 use crate::wire::limits::MAX_IDS;
 use crate::wire::{Capabilities, Message, Priority};
@@ -128,33 +128,6 @@ impl Relay {
         }
     }
 
-    /// Serves a block from memory or from the store. Only validated blocks are served, because receivers ban the sender of an
-    /// invalid one.
-    pub(crate) fn on_get_block(
-        &mut self,
-        cx: &mut Context,
-        peers: &mut Peers,
-        ledger: &Ledger,
-        connection: ConnectionId,
-        id: BlockId,
-    ) {
-        let not_found = Message::NotFound { ids: vec![Hash256(id.0)] };
-        if !ledger.is_valid(&id) {
-            return peers.send(cx, connection, not_found);
-        }
-        if let Some(block) = ledger.body(&id) {
-            return peers.serve(cx, connection, Message::Block { block });
-        }
-        let Some(peer) = peers.get_mut(&connection) else { return };
-        if peer.relay.loads >= LOADS_PER_PEER {
-            return peers.send(cx, connection, not_found);
-        }
-        peer.relay.loads += 1;
-        let request = cx.next_request();
-        self.loads.insert(request, connection);
-        cx.out.push(Output::Load { request, ids: vec![id] });
-    }
-
     /// Sends a block in the compact form. Peers request it so only for new blocks, which are in memory.
     pub(crate) fn on_get_compact_block(
         &mut self,
@@ -192,27 +165,6 @@ impl Relay {
             None => Message::NotFound { ids: vec![Hash256(id.0)] },
         };
         peers.serve(cx, connection, answer);
-    }
-
-    /// Blocks were read from the store for a peer.
-    pub(crate) fn on_loaded(
-        &mut self,
-        cx: &mut Context,
-        peers: &mut Peers,
-        request: u64,
-        blocks: Vec<(BlockId, Option<Arc<Block>>)>,
-    ) {
-        let Some(connection) = self.loads.remove(&request) else { return };
-        if let Some(peer) = peers.get_mut(&connection) {
-            peer.relay.loads = peer.relay.loads.saturating_sub(1);
-        }
-        for (id, block) in blocks {
-            let message = match block {
-                Some(block) => Message::Block { block },
-                None => Message::NotFound { ids: vec![Hash256(id.0)] },
-            };
-            peers.serve(cx, connection, message);
-        }
     }
 }
 

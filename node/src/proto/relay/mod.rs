@@ -5,7 +5,8 @@
 //!
 //! | File | Topic |
 //! |---|---|
-//! | `blocks` | announces and serves blocks |
+//! | `blocks` | announces blocks |
+//! | `uploads` | serves requested blocks |
 //! | `transactions` | requests, checks and passes on transactions |
 //! | `announcements` | sends new transactions or their ids in batches |
 //! | `polls` | asks peers for the transactions that gossip has missed |
@@ -18,9 +19,10 @@ mod inventory;
 mod polls;
 mod rejections;
 mod transactions;
+mod uploads;
 
 use super::limits::{
-    LOADS_PER_PEER, MEMPOOL_ANSWER, OFFERED_TRANSACTIONS, REJECTIONS, SEEN_IDS, TRANSACTIONS_CHECKING, TRANSACTIONS_IN_FLIGHT,
+    MEMPOOL_ANSWER, OFFERED_TRANSACTIONS, QUEUED_REQUESTS, REJECTIONS, SEEN_IDS, TRANSACTIONS_CHECKING, TRANSACTIONS_IN_FLIGHT,
 };
 use super::peers::{Peers, Sender};
 use super::pushers::{Feed, Pushers};
@@ -93,7 +95,7 @@ impl Relay {
 
     /// Sizes against their limits: name, size, limit.
     pub(crate) fn sizes(&self, peers: &Peers) -> [(&'static str, usize, usize); 7] {
-        let loads = peers.values().map(|peer| peer.relay.loads).max().unwrap_or(0);
+        let waiting = peers.values().map(|peer| peer.relay.uploads.waiting.len()).max().unwrap_or(0);
         let offered = peers.values().map(|peer| peer.relay.offered.len()).max().unwrap_or(0);
         let requests = TRANSACTIONS_IN_FLIGHT * REPEATED_REQUESTS * peers.iter().len().max(1);
         [
@@ -103,7 +105,7 @@ impl Relay {
             ("transactions offered by one peer", offered, OFFERED_TRANSACTIONS),
             ("rejected transactions", self.rejections.len(), REJECTIONS),
             ("transactions being checked", self.checking(), TRANSACTIONS_CHECKING),
-            ("blocks read from the store for one peer", loads, LOADS_PER_PEER),
+            ("blocks requested by one peer", waiting, QUEUED_REQUESTS),
         ]
     }
 }

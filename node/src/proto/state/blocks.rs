@@ -136,7 +136,7 @@ impl State {
             let returned = self.payments.on_loaded(cx, &sync.ledger, mempool, blocks);
             self.on_returned(&returned);
         } else {
-            self.relay.on_loaded(cx, peers, request, blocks);
+            self.relay.on_loaded(cx, peers, &sync.ledger, request, &blocks);
         }
     }
 

@@ -116,7 +116,8 @@ impl State {
         let dht = if cx.config.discovery.kademlia { Capabilities::DHT.0 } else { 0 };
         let compact = if cx.config.relay.compact_blocks { Capabilities::COMPACT_BLOCKS.0 } else { 0 };
         let mixed = if cx.config.relay.mode() == RelayMode::Mixed { Capabilities::ANNOUNCE_ONLY.0 } else { 0 };
-        let of_peer = Capabilities::PEER.0 | Capabilities::TIP_PONGS.0 | Capabilities::PROMPT_FETCHES.0 | compact | mixed;
+        let always = Capabilities::TIP_PONGS.0 | Capabilities::PROMPT_FETCHES.0 | Capabilities::QUEUED_BLOCKS.0;
+        let of_peer = Capabilities::PEER.0 | always | compact | mixed;
         let purpose = if purpose == Purpose::Peer { of_peer } else { Capabilities::QUERY.0 };
         let tip = self.sync.ledger.tip();
         Hello {

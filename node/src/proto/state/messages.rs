@@ -57,10 +57,12 @@ impl State {
             Message::Pong { nonce, .. } => {
                 peers.on_pong(cx, connection, *nonce, None);
                 sync.on_pong(cx, peers, connection, None);
+                relay.on_pong(cx, peers, &sync.ledger, connection, *nonce);
             }
             Message::TipPong { nonce, height } => {
                 peers.on_pong(cx, connection, *nonce, Some(*height));
                 sync.on_pong(cx, peers, connection, Some(*height));
+                relay.on_pong(cx, peers, &sync.ledger, connection, *nonce);
             }
             Message::GetPeers => discovery.on_get_peers(cx, peers, connection, usize::MAX, &[]),
             Message::GetPeersExcept { limit, known } => discovery.on_get_peers(cx, peers, connection, *limit as usize, known),

@@ -106,7 +106,10 @@ impl Synchronizer {
         }
 
         match delivery {
-            Delivery::Expected => peer.note_answer(cx.now),
+            Delivery::Expected => {
+                peer.note_answer(cx.now);
+                peer.sync.may_send_marker = true;
+            }
             // The peer is slow, and does send what it has.
             Delivery::Late if is_known => {
                 peer.sync.withholding = false;

@@ -16,7 +16,7 @@ use std::ops::Range;
 /// Fields that are amounts of coins.
 const AMOUNTS: [&str; 3] = ["amount", "balance", "fee"];
 /// What each bit of a handshake's capabilities stands for.
-const CAPABILITIES: [(Capabilities, &str); 18] = [
+const CAPABILITIES: [(Capabilities, &str); 19] = [
     (Capabilities::RELAY, "payments"),
     (Capabilities::DHT, "node lookups"),
     (Capabilities::QUERY, "one query only"),
@@ -35,6 +35,7 @@ const CAPABILITIES: [(Capabilities, &str); 18] = [
     (Capabilities::LOCAL_ADDRESSES, "local addresses"),
     (Capabilities::TIP_PONGS, "tips in pongs"),
     (Capabilities::PROMPT_FETCHES, "prompt fetches"),
+    (Capabilities::QUEUED_BLOCKS, "queued blocks"),
 ];
 
 /// One field of a frame, in words.

@@ -1,0 +1,151 @@
+//! Serves requested blocks, in the order of each peer's requests.
+//!
+//! A peer has one read at a time in the store's queue, so peers take turns however much each of them requests.
+//!
+//! Headers don't reveal the sizes of their blocks, so a peer that expects tiny ones can request hundreds of huge ones. They would
+//! overflow the outbox, and then the peer's memory. So the node keeps only a few megabytes on their way, which the peer confirms by
+//! answering pings between the blocks. At that limit, it *declines* all but the next few requests with `NotFound`. The peer can tell
+//! that from a missing block, because it overtakes the answers to earlier requests.
+
+use super::Relay;
+use crate::chain::{Block, BlockId, Hash256, Ledger};
+use crate::proto::context::Context;
+use crate::proto::limits::{KEPT_REQUESTS, LOADS_PER_PEER, QUEUED_REQUESTS};
+use crate::proto::peers::{Peer, Peers};
+use crate::proto::{ConnectionId, Output};
+use crate::wire::{Capabilities, Message};
+use std::sync::Arc;
+
+/// The result of a read from the store.
+type Loaded = [(BlockId, Option<Arc<Block>>)];
+
+impl Relay {
+    pub(crate) fn on_get_block(
+        &mut self,
+        cx: &mut Context,
+        peers: &mut Peers,
+        ledger: &Ledger,
+        connection: ConnectionId,
+        id: BlockId,
+    ) {
+        let Some(peer) = peers.get_mut(&connection) else { return };
+        peer.relay.uploads.waiting.push_back(id);
+        self.upload(cx, peers, ledger, connection, &[]);
+    }
+
+    /// Blocks were read from the store for a peer.
+    pub(crate) fn on_loaded(&mut self, cx: &mut Context, peers: &mut Peers, ledger: &Ledger, request: u64, blocks: &Loaded) {
+        let Some(connection) = self.loads.remove(&request) else { return };
+        let Some(peer) = peers.get_mut(&connection) else { return };
+        peer.relay.uploads.is_loading = false;
+        self.upload(cx, peers, ledger, connection, blocks);
+    }
+
+    pub(crate) fn on_pong(&mut self, cx: &mut Context, peers: &mut Peers, ledger: &Ledger, connection: ConnectionId, nonce: u64) {
+        let Some(peer) = peers.get_mut(&connection) else { return };
+        peer.relay.uploads.on_pong(nonce);
+        if !peer.relay.uploads.waiting.is_empty() {
+            self.upload(cx, peers, ledger, connection, &[]);
+        }
+    }
+
+    /// Answers a peer's requests until one has to wait, for the store or for room.
+    fn upload(&mut self, cx: &mut Context, peers: &mut Peers, ledger: &Ledger, connection: ConnectionId, loaded: &Loaded) {
+        while let Some(peer) = peers.get_mut(&connection).filter(|peer| peer.is_ready()) {
+            let uploads = &mut peer.relay.uploads;
+            let Some(&id) = uploads.waiting.front() else {
+                // An idle connection keeps no memory.
+                return uploads.waiting.shrink_to(KEPT_REQUESTS);
+            };
+            uploads.expire_markers(cx.now);
+            if uploads.is_loading || uploads.room() == 0 {
+                return decline_surplus(cx, peers, connection);
+            }
+
+            match locate(ledger, loaded, &id) {
+                Location::Memory(block) => send_if_room(cx, peers, connection, block),
+                Location::Nowhere => {
+                    uploads.waiting.pop_front();
+                    peers.send(cx, connection, Message::NotFound { ids: vec![Hash256(id.0)] });
+                }
+                Location::Store => {
+                    let next = uploads.waiting.iter().take(uploads.room().min(LOADS_PER_PEER));
+                    let ids = next.filter(|id| matches!(locate(ledger, &[], id), Location::Store)).copied().collect();
+                    uploads.is_loading = true;
+
+                    let request = cx.next_request();
+                    self.loads.insert(request, connection);
+                    cx.out.push(Output::Load { request, ids });
+                }
+            }
+        }
+    }
+}
+
+enum Location {
+    Memory(Arc<Block>),
+    Store,
+    Nowhere,
+}
+
+/// Only validated blocks are served, because receivers ban the sender of an invalid one.
+fn locate(ledger: &Ledger, loaded: &Loaded, id: &BlockId) -> Location {
+    if !ledger.is_valid(id) {
+        return Location::Nowhere;
+    }
+    if let Some(block) = ledger.body(id) {
+        return Location::Memory(block);
+    }
+    match loaded.iter().find(|(other, _)| other == id) {
+        Some((_, Some(block))) => Location::Memory(Arc::clone(block)),
+        Some((_, None)) => Location::Nowhere,
+        None => Location::Store,
+    }
+}
+
+/// Answers the first request, unless its block is larger than expected and has to wait.
+fn send_if_room(cx: &mut Context, peers: &mut Peers, connection: ConnectionId, block: Arc<Block>) {
+    let Some(peer) = peers.get_mut(&connection) else { return };
+    let uploads = &mut peer.relay.uploads;
+    uploads.block_size = block.size() + cx.block_padding;
+    if uploads.room() == 0 {
+        return;
+    }
+    uploads.waiting.pop_front();
+
+    let mut marker = None;
+    if peer.capabilities.has(Capabilities::QUEUED_BLOCKS) && uploads.count_block() {
+        let nonce = cx.next_request();
+        uploads.add_marker(nonce, cx.now);
+        marker = Some(Message::Ping { nonce, time: cx.clock() });
+    }
+
+    let answer = Message::Block { block };
+    let priority = answer.kind().priority();
+    peers.serve(cx, connection, answer);
+    if let Some(marker) = marker {
+        peers.broadcast_with_priority(cx, vec![connection], marker, priority);
+    }
+}
+
+fn decline_surplus(cx: &mut Context, peers: &mut Peers, connection: ConnectionId) {
+    let Some(peer) = peers.get_mut(&connection) else { return };
+    let most = most_waiting(peer);
+    let waiting = &mut peer.relay.uploads.waiting;
+    if waiting.len() > most {
+        let ids = waiting.drain(most..).map(|id| Hash256(id.0)).collect();
+        peers.send(cx, connection, Message::NotFound { ids });
+    }
+}
+
+fn most_waiting(peer: &Peer) -> usize {
+    let room = peer.relay.uploads.room();
+    if !peer.capabilities.has(Capabilities::QUEUED_BLOCKS) {
+        // It confirms nothing, so all that waits goes straight into the outbox.
+        room.clamp(LOADS_PER_PEER, QUEUED_REQUESTS)
+    } else if room == 0 {
+        KEPT_REQUESTS
+    } else {
+        QUEUED_REQUESTS
+    }
+}
