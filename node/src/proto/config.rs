@@ -1,7 +1,7 @@
 //! Configuration of a node.
 
 use super::limits::{
-    ADDRESSES_PER_SUBNET, BODIES_PER_PEER, BOOK_ADDRESSES, CHECK_RETRY_INTERVALS, INITIAL_DOWNLOAD, NEW_ADDRESSES, REFUSAL,
+    ADDRESSES_PER_SUBNET, BOOK_ADDRESSES, CHECK_RETRY_INTERVALS, INITIAL_DOWNLOAD, LARGEST_WINDOW, NEW_ADDRESSES, REFUSAL,
     SEEN_TIME, SPAM_BURST, SPAM_RATE,
 };
 use super::{HostPeer, Situation, canonical};
@@ -259,7 +259,7 @@ impl Default for Relay {
 pub struct Sync {
     /// How a new node joins a long chain.
     pub mode: SyncMode,
-    /// Limit of blocks requested from one peer at a time.
+    /// Limit of blocks requested from one peer at a time. Below it, their number follows the line. More than the default has no effect.
     pub parallel_downloads: usize,
     /// Time before a block is requested again from a peer that did not send it.
     pub retry: Duration,
@@ -276,7 +276,7 @@ impl Default for Sync {
     fn default() -> Self {
         Self {
             mode: SyncMode::Full,
-            parallel_downloads: BODIES_PER_PEER,
+            parallel_downloads: LARGEST_WINDOW,
             retry: REFUSAL,
             initial_download: INITIAL_DOWNLOAD,
             bandwidth: None,

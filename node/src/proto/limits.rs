@@ -333,8 +333,14 @@ pub(super) const MARKED_BYTES: usize = 1 << 20;
 /// Requests that still wait once that limit is reached. They keep the line busy until the peer asks again.
 pub(super) const KEPT_REQUESTS: usize = 4;
 
-/// Limit of bodies requested from one peer at a time.
+/// Bodies requested from one peer at a time, until its answers show that the line has room for more.
 pub const BODIES_PER_PEER: usize = 16;
+/// The most that this window grows to. The requests and their answers must fit into the outboxes, beside other messages.
+pub(super) const LARGEST_WINDOW: usize = OUTBOX_MESSAGES / 5 * 4;
+/// What each prompt answer adds to a window, which quadruples it in a round trip.
+pub(super) const WINDOW_GROWTH: usize = 3;
+/// Time that a window covers beyond its round trips, for the peer's disk and the scheduling on both ends.
+pub(super) const WINDOW_SLACK: Duration = Duration::from_millis(100);
 /// Limit of bytes requested from one peer at a time: half of its [outbox](OUTBOX_BYTES), which drops what does not fit.
 pub const REQUESTED_BYTES: usize = OUTBOX_BYTES / 2;
 /// Limit of bytes and blocks before a snapshot that are downloaded and not stored yet. Each commit takes as long as the disk needs.

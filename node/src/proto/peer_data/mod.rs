@@ -5,13 +5,15 @@
 mod header_states;
 mod refused_chain;
 mod uploads;
+mod window;
 
 pub(crate) use header_states::{Credibility, HeaderFlow, Side};
 pub(crate) use refused_chain::RefusedChain;
+pub(crate) use window::Sample;
 
 use super::limits::{
-    ANSWER_TIMEOUT, EXPECTED_BODY, GOSSIP_ADDRESSES, GOSSIP_KNOWN, KNOWN_BLOCKS_PER_PEER, OFFERED_TRANSACTIONS, REQUESTED_BYTES,
-    REQUESTED_TIME, SLOWEST_CONNECTION, THROUGHPUT_MEMORY, UNMEASURED_BYTES,
+    ANSWER_TIMEOUT, BODIES_PER_PEER, EXPECTED_BODY, GOSSIP_ADDRESSES, GOSSIP_KNOWN, KNOWN_BLOCKS_PER_PEER, OFFERED_TRANSACTIONS,
+    REQUESTED_BYTES, REQUESTED_TIME, SLOWEST_CONNECTION, THROUGHPUT_MEMORY, UNMEASURED_BYTES,
 };
 use super::{Time, config};
 use crate::chain::{BlockId, NodeId, TxId};
@@ -23,6 +25,7 @@ use std::collections::VecDeque;
 use std::net::{IpAddr, SocketAddr};
 use std::time::Duration;
 use uploads::Uploads;
+use window::Window;
 
 /// What `pushers` knows about a peer, for one kind of item.
 #[derive(Default)]
@@ -226,10 +229,10 @@ pub(crate) struct PeerSync {
     pub(crate) refused: Option<Box<RefusedChain>>,
     /// A chain of low work that the peer offers.
     pub(crate) low_work: Option<LowWorkChain>,
-    /// Bodies requested from the peer.
-    pub(crate) bodies: SmallSet<BlockId>,
-    /// Limit of bodies requested at a time, unless they are large. It falls when the peer is slow.
-    pub(crate) body_window: usize,
+    /// Bodies requested from the peer, the oldest request first.
+    pub(crate) bodies: VecDeque<BlockId>,
+    /// Limit of bodies requested at a time, unless they are large.
+    pub(crate) body_window: Window,
     /// Moving average of the time from the request of a body to its arrival. On a slow connection it is much longer than a round
     /// trip.
     pub(crate) body_time: Duration,
@@ -277,7 +280,7 @@ impl PeerSync {
     pub(crate) fn on_hello(&mut self, hello: &Hello, config: &config::Sync) {
         (self.height, self.work, self.best_known) = (hello.height, hello.work, Some(hello.tip));
         self.work_at_handshake = hello.work;
-        self.body_window = config.parallel_downloads;
+        self.body_window = Window::new(config, hello.capabilities);
         self.note_block(hello.tip);
         self.claimed_tip = Some(hello.tip);
     }
@@ -301,7 +304,7 @@ impl PeerSync {
         let size = body_size.unwrap_or(EXPECTED_BODY).max(1);
         // A peer that has sent none yet may have the slowest acceptable connection.
         let soon = (self.throughput.bytes_in(REQUESTED_TIME).unwrap_or(UNMEASURED_BYTES) / size).saturating_add(1);
-        self.body_window.min(REQUESTED_BYTES / size).min(soon).max(1)
+        self.body_window.size().min(REQUESTED_BYTES / size).min(soon).max(1)
     }
 
     /// Bytes of the requested bodies, if they are of this size.
@@ -309,9 +312,17 @@ impl PeerSync {
         self.bodies.len().saturating_mul(body_size.unwrap_or(EXPECTED_BODY))
     }
 
-    /// How many more bodies of this size can be requested.
+    /// How many more bodies of this size can be requested. A large window is refilled in batches, which share their packets.
     pub(crate) fn free_requests(&self, body_size: Option<usize>) -> usize {
-        self.window(body_size).saturating_sub(self.bodies.len())
+        let window = self.window(body_size);
+        let free = window.saturating_sub(self.bodies.len());
+        if free < window / BODIES_PER_PEER { 0 } else { free }
+    }
+
+    /// No longer expects a body from the peer. Returns whether it was expected.
+    pub(crate) fn remove_body(&mut self, id: &BlockId) -> bool {
+        let position = self.bodies.iter().position(|other| other == id);
+        position.and_then(|position| self.bodies.remove(position)).is_some()
     }
 
     pub(crate) fn extend_deadlines(&mut self, pause: Duration) {

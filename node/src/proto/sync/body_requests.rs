@@ -1,31 +1,22 @@
 //! Requests the bodies of blocks, and waits for them.
 //!
-//! Branches are served in the order of their work, and the blocks of each from the lowest. A body is requested from one peer at a time:
-//!
-//! 1. The peer must have a free slot, may have the block, and has not refused it lately. The node's line must have room for it; see `line`.
-//! 2. A block that is validated soon goes to a peer that withheld its last one only if no other peer may have it.
-//! 3. Of these peers, the one with the most free slots, weighted by its health, gets the request, which spreads the load. Of equal ones,
-//!    the fastest does if the line has no room for all, and otherwise the oldest connection.
-//!
 //! A body that is late is requested from another peer.
 
 use super::Synchronizer;
-use super::claims::Distrust;
-use super::line::Sources;
-use crate::chain::{BlockId, Branch, Ledger};
+use super::body_sources::held_height;
+use crate::chain::BlockId;
 use crate::proto::context::Context;
 use crate::proto::limits::{
-    ANSWER_TIMEOUT, BODY_WINDOW, COMPACT_BLOCK_DISTANCE, KNOWN_BLOCKS_PER_PEER, LATE_FACTOR, LONGEST_ANSWER_TIMEOUT, SMALL_CHUNK,
-    STALL_FACTOR, URGENT_BODIES,
+    ANSWER_TIMEOUT, BODIES_PER_PEER, COMPACT_BLOCK_DISTANCE, KNOWN_BLOCKS_PER_PEER, LATE_FACTOR, LONGEST_ANSWER_TIMEOUT,
+    SMALL_CHUNK, STALL_FACTOR,
 };
+use crate::proto::peer_data::Sample;
 use crate::proto::peers::{Peer, Peers};
 use crate::proto::relay::blocks::PartialBlock;
 use crate::proto::timers::Timer;
 use crate::proto::{ConnectionId, Event, Misbehavior, Requested, Time};
 use crate::small_map::SmallMap;
-use crate::small_set::SmallSet;
 use crate::wire::{Capabilities, Message};
-use std::cmp::Reverse;
 use std::time::Duration;
 
 /// A request for a body without an answer yet.
@@ -36,147 +27,17 @@ pub(super) struct BodyRequest {
     due_since: Time,
     /// After this time without a part of an answer the body is requested from another peer, if one has the block.
     timeout: Duration,
+    /// The size of the peer's window at the time of the request.
+    window: usize,
+    /// Whether a missing answer counts against the peer. Only a few requests do, or one outage with a large window would ban it.
+    is_binding: bool,
     /// Whether a compact block arrived. The peer cannot send another one.
     pub(super) has_compact: bool,
     /// The compact block, while transactions are missing.
     pub(super) partial: Option<Box<PartialBlock>>,
 }
 
-/// A body, and the peer that is to send it.
-struct Assignment {
-    connection: ConnectionId,
-    id: BlockId,
-    height: u64,
-}
-
-/// How many more bodies can be requested from each peer that has room for one.
-struct FreeSlots(SmallMap<ConnectionId, usize>);
-
-impl FreeSlots {
-    fn of(peers: &Peers, body_size: Option<usize>) -> Self {
-        let slots = peers.ready().map(|(connection, peer)| (*connection, peer.sync.free_requests(body_size)));
-        Self(slots.filter(|(_, slots)| *slots > 0).collect())
-    }
-
-    fn take(&mut self, connection: ConnectionId) {
-        let Some(slots) = self.0.get_mut(&connection) else { return };
-        *slots -= 1;
-        if *slots == 0 {
-            self.0.remove(&connection);
-        }
-    }
-}
-
-/// The peers that may have blocks of a branch.
-struct Holders {
-    /// Up to which height each may have them.
-    heights: SmallMap<ConnectionId, u64>,
-    /// `None` if the line can serve all of them at once.
-    sources: Option<Sources>,
-}
-
-impl Holders {
-    fn has_room_for(&self, peers: &Peers, connection: ConnectionId) -> bool {
-        let Some(sources) = &self.sources else { return true };
-        peers.get(&connection).is_some_and(|peer| sources.admits(connection, peer))
-    }
-}
-
 impl Synchronizer {
-    /// Requests missing bodies from the peers that may have them.
-    pub(super) fn request_bodies(&mut self, cx: &mut Context, peers: &mut Peers) {
-        if cx.now < self.paused_until {
-            return;
-        }
-        self.replace_stalled(cx, peers);
-        if !self.ledger.wants_bodies(BODY_WINDOW) {
-            return;
-        }
-        for Assignment { connection, id, height } in self.assign_bodies(peers, cx.now) {
-            self.request_body(cx, peers, connection, id, height);
-        }
-    }
-
-    /// Distributes the missing bodies of all branches over the free slots of the peers.
-    fn assign_bodies(&self, peers: &Peers, now: Time) -> Vec<Assignment> {
-        let mut free = FreeSlots::of(peers, self.body_size);
-        let mut assignments = Vec::new();
-        let mut assigned = SmallSet::new();
-        for branch in self.ledger.branches() {
-            if free.0.is_empty() {
-                break;
-            }
-            let mut holders = self.holders(peers, &branch, now);
-
-            // More than can be requested now, because free peers may not have the first ones. But a branch that no peer sends is not
-            // searched to its end.
-            let most = self.requests.len() + assignments.len() + free.0.values().sum::<usize>();
-            for (id, height) in branch.wanted_bodies(BODY_WINDOW).take(most) {
-                let can_send = |connection| holders.heights.contains_key(connection) && holders.has_room_for(peers, *connection);
-                if !free.0.keys().any(can_send) {
-                    break;
-                }
-                // A compact block is requested before its header is known.
-                if self.requests.contains_key(&id) || assigned.contains(&id) {
-                    continue;
-                }
-                if let Some(connection) = self.best_source_of_body(peers, &free, &holders, id, height) {
-                    free.take(connection);
-                    if let Some(sources) = &mut holders.sources {
-                        sources.add(connection);
-                    }
-                    assigned.insert(id);
-                    assignments.push(Assignment { connection, id, height });
-                }
-            }
-        }
-        assignments
-    }
-
-    /// Each branch has its own sources, so that peers that withhold one don't hold up the others.
-    fn holders(&self, peers: &Peers, branch: &Branch<'_>, now: Time) -> Holders {
-        let held = held_height(&self.ledger, branch, self.distrust, now);
-        let heights = peers.ready().map(|(connection, peer)| (*connection, held(peer)));
-        let heights: SmallMap<ConnectionId, u64> = heights.filter(|(_, height)| *height > 0).collect();
-
-        let limit = self.most_sources();
-        let offering = heights.keys().filter_map(|connection| peers.get(connection));
-        let sources = (heights.len() > limit).then(|| Sources::new(limit, self.body_size, offering));
-        Holders { heights, sources }
-    }
-
-    /// Applies the rules at the top of this file.
-    fn best_source_of_body(
-        &self,
-        peers: &Peers,
-        free: &FreeSlots,
-        holders: &Holders,
-        id: BlockId,
-        height: u64,
-    ) -> Option<ConnectionId> {
-        let refusals = self.refusals.get(&id);
-        let may_have = |connection: &ConnectionId| {
-            let has_refused = refusals.is_some_and(|refusals| refusals.contains_key(connection));
-            let has_branch = holders.heights.get(connection).is_some_and(|most| *most >= height);
-            !has_refused && (has_branch || peers.get(connection).is_some_and(|peer| peer.sync.knows_block(&id)))
-        };
-
-        let is_urgent = height <= self.ledger.tip().height + URGENT_BODIES;
-        let reliable_only =
-            is_urgent && holders.heights.keys().any(|connection| is_reliable(peers, connection) && may_have(connection));
-        let is_able = |connection: &ConnectionId| {
-            may_have(connection) && (!reliable_only || is_reliable(peers, connection)) && holders.has_room_for(peers, *connection)
-        };
-        let able = free.0.iter().filter(|(connection, _)| is_able(connection));
-
-        let best = able.max_by_key(|(connection, slots)| {
-            let health = usize::from(peers.health(connection).max(1));
-            let speed = holders.sources.as_ref().and_then(|_| peers.get(connection)).map(Sources::speed);
-            (**slots * health, speed, Reverse(**connection))
-        });
-        best.map(|(connection, _)| *connection)
-    }
-
     pub(super) fn request_body(
         &mut self,
         cx: &mut Context,
@@ -203,16 +64,27 @@ impl Synchronizer {
         let Some(peer) = peers.get_mut(&connection) else { return };
         // Three round trips for each queued block, or twice the usual time of a body. The window of a peer that was late is
         // smaller, and its timeout longer.
-        let slowness = (cx.config.sync.parallel_downloads / peer.sync.body_window.max(1)) as u32;
-        let queue = peer.sync.bodies.len() as u32 + 1;
+        let window = peer.sync.body_window.size();
+        let slowness = (peer.sync.body_window.initial() / window.max(1)).max(1) as u32;
+        let is_binding = peer.sync.bodies.len() < BODIES_PER_PEER;
+        let queue = (peer.sync.bodies.len() + 1).min(BODIES_PER_PEER) as u32;
         let timeout = peer.ping.rtt.unwrap_or(most / 10) * 3 * queue * slowness;
         // Large bodies arrive in chunks.
         let chunk = peer.sync.throughput.time_for(SMALL_CHUNK);
         let timeout = timeout.max(peer.sync.body_time * 2).max(chunk * 2).min(most).max(least);
-        peer.sync.bodies.insert(id);
+        peer.sync.bodies.push_back(id);
         self.requests.insert(
             id,
-            BodyRequest { from: connection, at: cx.now, due_since: cx.now, timeout, has_compact: false, partial: None },
+            BodyRequest {
+                from: connection,
+                at: cx.now,
+                due_since: cx.now,
+                timeout,
+                window,
+                is_binding,
+                has_compact: false,
+                partial: None,
+            },
         );
         self.ledger.set_requested(&id, true);
         cx.set_timer(timeout, Timer::Body(id, connection));
@@ -242,7 +114,7 @@ impl Synchronizer {
         bytes: usize,
     ) -> bool {
         let Some(peer) = peers.get_mut(&connection) else { return false };
-        let expected = peer.sync.bodies.remove(id);
+        let expected = peer.sync.remove_body(id);
         peer.sync.withholding &= !expected;
         peer.sync.overdue_blocks.remove(id);
         let request = match self.requests.get(id) {
@@ -250,9 +122,17 @@ impl Synchronizer {
             _ => None,
         };
         if expected {
-            peer.sync.body_window = (peer.sync.body_window + 1).min(cx.config.sync.parallel_downloads);
             let time = request.as_ref().map_or(Duration::ZERO, |request| cx.now.since(request.at));
             peer.sync.body_time = (peer.sync.body_time * 3 + time) / 4;
+            if let Some(request) = &request {
+                let rate_limit = cx.config.sync.bandwidth.map(|bandwidth| bandwidth / bytes.max(1) as u64);
+                peer.sync.body_window.on_answer(&Sample {
+                    window: request.window,
+                    time,
+                    ping: peer.probes.round_trip,
+                    rate_limit,
+                });
+            }
             // Most of a compact block was not transferred.
             if let Some(request) = request.filter(|request| !request.has_compact) {
                 peer.sync.throughput.add(bytes, request.at, cx.now);
@@ -271,6 +151,15 @@ impl Synchronizer {
         if !peer.sync.bodies.contains(&id) {
             return false;
         }
+
+        // The peer has declined the request, and gets no further ones until it answers an earlier one.
+        if peer.capabilities.has(Capabilities::QUEUED_BLOCKS) && peer.sync.bodies.front() != Some(&id) {
+            peer.sync.remove_body(&id);
+            peer.sync.body_window.shrink_to(peer.sync.bodies.len());
+            self.remove_request(&id);
+            return true;
+        }
+
         let announced = peer.sync.knows_block(&id);
         let is_tip = peer.sync.best_known == Some(id) || self.ledger.header(&id).is_none();
         self.end_request(cx, peers, &id, connection, 0);
@@ -279,7 +168,7 @@ impl Synchronizer {
             && let Some(peer) = peers.get_mut(&connection)
         {
             // Otherwise its fast answers would attract all requests.
-            peer.sync.body_window = (peer.sync.body_window / 4).max(1);
+            peer.sync.body_window.shrink_to(peer.sync.body_window.size() / 4);
             peer.sync.withholding = true;
         }
         self.note_refusal(id, connection, cx.now);
@@ -298,8 +187,8 @@ impl Synchronizer {
             return;
         };
         let Some(peer) = peers.get(&connection) else { return };
-        let is_before = |other: &BodyRequest| other.from == connection && other.at < at;
-        let is_next = !peer.is_sending(cx.now) && !self.requests.values().any(is_before);
+        let oldest = peer.sync.bodies.front().and_then(|id| self.requests.get(id));
+        let is_next = !peer.is_sending(cx.now) && oldest.is_none_or(|oldest| oldest.at >= at);
         let Some(request) = self.requests.get_mut(&id) else { return };
         let timeout = request.timeout;
         // A slow peer still sends what was requested before. But one that sends only other data does not have the body.
@@ -331,9 +220,9 @@ impl Synchronizer {
             return cx.timers.set(silent_since + request.timeout, Timer::Body(id, connection));
         }
         // Peers drop blocks that wait for too long on a slow line.
-        let is_silent = !peer.has_sent_long(at);
+        let is_at_fault = request.is_binding && !peer.has_sent_long(at);
         self.give_up(cx, peers, id, connection, waited);
-        if waited >= ANSWER_TIMEOUT && !is_slow && is_silent {
+        if waited >= ANSWER_TIMEOUT && !is_slow && is_at_fault {
             if let Some(peer) = peers.get_mut(&connection) {
                 peer.sync.overdue_blocks.remove(&id);
             }
@@ -344,17 +233,18 @@ impl Synchronizer {
 
     /// A body is requested from another peer from now on.
     fn give_up(&mut self, cx: &mut Context, peers: &mut Peers, id: BlockId, connection: ConnectionId, waited: Duration) {
-        self.remove_request(&id);
+        let is_binding = self.remove_request(&id).is_some_and(|request| request.is_binding);
         self.note_refusal(id, connection, cx.now);
         let Some(peer) = peers.get_mut(&connection) else { return };
         let sync = &mut peer.sync;
-        sync.bodies.remove(&id);
-        sync.body_window = (sync.body_window / 2).max(1);
+        sync.remove_body(&id);
+        sync.body_window.shrink_to(sync.body_window.size() / 2);
         sync.withholding = true;
         // The next body gets twice this time.
         sync.body_time = sync.body_time.max(waited);
         // A peer that announced the block still has to send it.
-        if sync.knows_block(&id) && sync.overdue_blocks.len() < KNOWN_BLOCKS_PER_PEER && sync.overdue_blocks.insert(id) {
+        let is_owed = is_binding && sync.knows_block(&id);
+        if is_owed && sync.overdue_blocks.len() < KNOWN_BLOCKS_PER_PEER && sync.overdue_blocks.insert(id) {
             cx.set_timer(ANSWER_TIMEOUT, Timer::OverdueBlock(id, connection));
         }
         peer.note_request(false);
@@ -362,7 +252,7 @@ impl Synchronizer {
 
     /// Requests the block that is validated next from another peer if it takes much longer than others. It delays all blocks after
     /// it, so it does not get the time that other blocks have.
-    fn replace_stalled(&mut self, cx: &mut Context, peers: &mut Peers) {
+    pub(super) fn replace_stalled(&mut self, cx: &mut Context, peers: &mut Peers) {
         loop {
             let next = self.ledger.best_branch().and_then(|branch| {
                 let (id, height) = branch.missing_bodies(1).next()?;
@@ -417,24 +307,5 @@ impl Synchronizer {
         if is_overdue && peers.has_received(since) {
             peers.on_request_timeout(cx, connection);
         }
-    }
-}
-
-/// Whether a peer has sent its last requested body in time.
-fn is_reliable(peers: &Peers, connection: &ConnectionId) -> bool {
-    peers.get(connection).is_some_and(|peer| !peer.sync.withholding)
-}
-
-/// Up to which height a peer may have the blocks of a branch. A peer that claims more work than its known headers have may have all
-/// blocks up to its claimed height, unless it is distrusted. Any peer may have a branch that a protocol names.
-fn held_height(ledger: &Ledger, branch: &Branch<'_>, distrust: Distrust, now: Time) -> impl Fn(&Peer) -> u64 {
-    let is_wanted = branch.is_wanted();
-    move |peer| {
-        if is_wanted {
-            return u64::MAX;
-        }
-        let shared = peer.sync.best_known.and_then(|best| branch.shared_height(&best)).unwrap_or(0);
-        let is_believed = Synchronizer::claims_more_work(peer, ledger) && !distrust.applies_to(peer, now);
-        shared.max(if is_believed { peer.sync.height } else { 0 })
     }
 }

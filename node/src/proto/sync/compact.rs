@@ -40,7 +40,7 @@ impl Synchronizer {
     ) {
         let Message::CompactBlock { answer, header, key, ids } = message else { return };
         let id = header.id();
-        match self.judge_compact(cx, peers, connection, &id, *answer) {
+        match self.judge_compact(peers, connection, &id, *answer) {
             CompactCase::Expected => {}
             CompactCase::Unrequested => return peers.penalize(cx, connection, Misbehavior::LateAnswer),
             CompactCase::Duplicate => {
@@ -68,14 +68,14 @@ impl Synchronizer {
         }
     }
 
-    fn judge_compact(&self, cx: &Context, peers: &Peers, connection: ConnectionId, id: &BlockId, answer: bool) -> CompactCase {
+    fn judge_compact(&self, peers: &Peers, connection: ConnectionId, id: &BlockId, answer: bool) -> CompactCase {
         if is_expected(peers, connection, id) {
             CompactCase::Expected
         } else if answer && self.ledger.header(id).is_none() {
             CompactCase::Unrequested
         } else if self.ledger.has_body(id) || self.requests.contains_key(id) {
             CompactCase::Duplicate
-        } else if peers.get(&connection).is_none_or(|peer| peer.sync.bodies.len() >= cx.config.sync.parallel_downloads) {
+        } else if peers.get(&connection).is_none_or(|peer| peer.sync.bodies.len() >= peer.sync.body_window.initial()) {
             CompactCase::SenderBusy
         } else {
             CompactCase::New
@@ -91,7 +91,7 @@ impl Synchronizer {
         if self.ledger.header(&id).is_none() || !is_expected(peers, connection, &id) {
             self.remove_request(&id);
             if let Some(peer) = peers.get_mut(&connection) {
-                peer.sync.bodies.remove(&id);
+                peer.sync.remove_body(&id);
             }
         }
     }

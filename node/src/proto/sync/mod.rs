@@ -19,7 +19,8 @@
 //! | `catch_up` | decides whether the node is catching up, and whether it ever has |
 //! | `line` | measures the node's own line, and limits the peers that send at once |
 //! | `low_work` | follows chains of low work without storing them |
-//! | `body_requests` | chooses the peers to ask for bodies, and waits for their answers |
+//! | `body_sources` | chooses the peers to ask for bodies |
+//! | `body_requests` | requests bodies, and waits for them |
 //! | `bodies` | adds bodies to the ledger, and handles their verdicts |
 //! | `compact` | completes compact blocks |
 //! | `snapshot` | starts from a downloaded state, and downloads the blocks before it |
@@ -31,6 +32,7 @@
 
 mod bodies;
 mod body_requests;
+mod body_sources;
 mod catch_up;
 mod claims;
 mod compact;
@@ -62,6 +64,7 @@ use dropped::Gap;
 use line::Line;
 use snapshot::StateDownload;
 pub(crate) use snapshot::answer_state_part;
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 use wanted::Search;
@@ -74,11 +77,11 @@ pub(crate) struct Synchronizer {
     /// Whether a peer may offer headers that the node lacks. Whatever can make that true sets it, so that the peers are not searched
     /// after every message.
     has_offers: bool,
-    requests: SmallMap<BlockId, BodyRequest>,
+    requests: BTreeMap<BlockId, BodyRequest>,
     /// Peers that did not send a body, and since when.
     refusals: SmallMap<BlockId, SmallMap<ConnectionId, Time>>,
     /// The senders of bodies that are not validated yet.
-    senders: SmallMap<BlockId, Sender>,
+    senders: BTreeMap<BlockId, Sender>,
     /// The pending [`Output::Load`] for the ledger.
     pub(crate) loading: Option<u64>,
     /// The block that a user has last submitted. Its branch is kept like one that a peer offers, because more may follow.
@@ -131,9 +134,9 @@ impl Synchronizer {
             ledger,
             headers_from: None,
             has_offers: true,
-            requests: SmallMap::new(),
+            requests: BTreeMap::new(),
             refusals: SmallMap::new(),
-            senders: SmallMap::new(),
+            senders: BTreeMap::new(),
             loading: None,
             last_submitted: None,
             next_check: None,

@@ -103,8 +103,8 @@ pub struct Sync {
     /// Validate every block ("full"), or start from a recent state and fetch older blocks later ("snapshot").
     #[schemars(extend("x-default" = "full"))]
     pub mode: Option<SyncMode>,
-    /// How many blocks to request from one peer at a time.
-    #[schemars(extend("x-default" = "16"))]
+    /// The most blocks to request from one peer at a time. The node adapts their number to the line, and never exceeds the default.
+    #[schemars(extend("x-default" = "800"))]
     #[schemars(range(min = 1, max = 1_000))]
     pub parallel_downloads: Option<u32>,
     /// How long to wait before asking the same peer for a block again.

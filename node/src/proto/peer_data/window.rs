@@ -1,0 +1,122 @@
+//! How many bodies may be requested from a peer at a time.
+//!
+//! A window that fills the line holds its bandwidth times its round trip, and any more only waits in a queue. So the window aims for
+//! answers that take two round trips: it grows while they come sooner, and shrinks in proportion when they come later.
+
+use crate::proto::config;
+use crate::proto::limits::{BODIES_PER_PEER, LARGEST_WINDOW, LOADS_PER_PEER, WINDOW_GROWTH, WINDOW_SLACK};
+use crate::wire::Capabilities;
+use std::time::Duration;
+
+/// What an answer says about the line.
+pub(crate) struct Sample {
+    /// The size of the window at the time of the request.
+    pub(crate) window: usize,
+    /// From the request to the answer.
+    pub(crate) time: Duration,
+    /// The round trip of recent pings.
+    pub(crate) ping: Option<Duration>,
+    /// How many such bodies a second the user allows.
+    pub(crate) rate_limit: Option<u64>,
+}
+
+#[derive(Default)]
+pub(crate) struct Window {
+    size: usize,
+    largest: usize,
+    /// The shortest round trip since the window has grown.
+    trip: Duration,
+}
+
+impl Window {
+    pub(crate) fn new(config: &config::Sync, peer: Capabilities) -> Self {
+        // An older peer answers `NotFound` beyond the blocks that it reads at a time.
+        let accepted = if peer.has(Capabilities::QUEUED_BLOCKS) { LARGEST_WINDOW } else { LOADS_PER_PEER };
+        let largest = config.parallel_downloads.clamp(1, accepted);
+        Self { size: largest.min(BODIES_PER_PEER), largest, trip: Duration::ZERO }
+    }
+
+    pub(crate) fn size(&self) -> usize {
+        self.size
+    }
+
+    /// The size of a new window. Only a peer that fails to answer gets a smaller one.
+    pub(crate) fn initial(&self) -> usize {
+        self.largest.min(BODIES_PER_PEER)
+    }
+
+    pub(crate) fn shrink_to(&mut self, size: usize) {
+        self.size = self.size.min(size).max(1);
+    }
+
+    pub(crate) fn on_answer(&mut self, sample: &Sample) {
+        let trip = sample.time.min(sample.ping.unwrap_or(Duration::MAX));
+        // A small window causes no queue to speak of, so it reveals a line that has become longer.
+        self.trip = if sample.window <= self.initial() { trip } else { trip.min(self.trip) };
+        if self.size < self.initial() {
+            self.size += 1;
+            return;
+        }
+
+        let target = (self.trip * 2 + WINDOW_SLACK).as_micros();
+        let mut fitting = sample.window as u128 * target / sample.time.as_micros().max(1);
+        if let Some(rate) = sample.rate_limit {
+            fitting = fitting.min(u128::from(rate) * target / Duration::from_secs(1).as_micros());
+        }
+
+        let fitting = usize::try_from(fitting).unwrap_or(usize::MAX);
+        self.size = fitting.min(self.size + WINDOW_GROWTH).clamp(self.initial(), self.largest);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const TRIP: Duration = Duration::from_millis(200);
+
+    fn window() -> Window {
+        Window::new(&config::Sync::default(), Capabilities::QUEUED_BLOCKS)
+    }
+
+    /// The size after twenty full windows over a line that carries `rate` bodies a second. Pings wait in its queue too.
+    fn settle(window: &mut Window, rate: u32, trip: Duration) -> usize {
+        for _ in 0..20 {
+            let size = window.size();
+            let time = trip.max(Duration::from_secs(size as u64) / rate);
+            for _ in 0..size {
+                window.on_answer(&Sample { window: size, time, ping: Some(time), rate_limit: None });
+            }
+        }
+        window.size()
+    }
+
+    #[test]
+    fn size_follows_the_bandwidth() {
+        let mut window = window();
+        assert_eq!(settle(&mut window, 1_000, TRIP), 500);
+        assert_eq!(settle(&mut window, 100, TRIP), 50);
+        assert_eq!(settle(&mut window, 100_000, TRIP), LARGEST_WINDOW);
+    }
+
+    #[test]
+    fn size_follows_a_longer_round_trip() {
+        let mut window = window();
+        assert_eq!(settle(&mut window, 200, TRIP), 100);
+        assert_eq!(settle(&mut window, 200, TRIP * 5), 420);
+    }
+
+    #[test]
+    fn size_stays_within_the_setting_and_what_the_peer_accepts() {
+        let cases = [
+            (1, Capabilities::QUEUED_BLOCKS, 1),
+            (100, Capabilities::QUEUED_BLOCKS, 100),
+            (LARGEST_WINDOW + 1, Capabilities::QUEUED_BLOCKS, LARGEST_WINDOW),
+            (LOADS_PER_PEER + 1, Capabilities::PEER, LOADS_PER_PEER),
+        ];
+        for (parallel_downloads, peer, expected) in cases {
+            let mut window = Window::new(&config::Sync { parallel_downloads, ..config::Sync::default() }, peer);
+            assert_eq!(settle(&mut window, 100_000, TRIP), expected);
+        }
+    }
+}

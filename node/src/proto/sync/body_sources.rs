@@ -1,0 +1,185 @@
+//! Chooses the peers to ask for bodies.
+//!
+//! Branches are served in the order of their work, and the blocks of each from the lowest. A body is requested from one peer at a time:
+//!
+//! 1. The peer must have a free slot, may have the block, and has not refused it lately. The node's line must have room for it; see `line`.
+//! 2. A block that is validated soon goes to a peer that withheld its last one only if no other peer may have it.
+//! 3. Of these peers, the one with the most room in its window, weighted by its health, gets the request, which spreads the load. Of equal ones,
+//!    the fastest does if the line has no room for all, and otherwise the oldest connection.
+
+use super::Synchronizer;
+use super::claims::Distrust;
+use super::line::Sources;
+use crate::chain::{BlockId, Branch, Ledger};
+use crate::proto::context::Context;
+use crate::proto::limits::{BODIES_PER_PEER, BODY_WINDOW, URGENT_BODIES};
+use crate::proto::peers::{Peer, Peers};
+use crate::proto::{ConnectionId, Time};
+use crate::small_map::SmallMap;
+use crate::small_set::SmallSet;
+use std::cmp::Reverse;
+
+/// A body, and the peer that is to send it.
+struct Assignment {
+    connection: ConnectionId,
+    id: BlockId,
+    height: u64,
+}
+
+/// How many more bodies can be requested from each peer that has room for one.
+struct FreeSlots(SmallMap<ConnectionId, usize>);
+
+impl FreeSlots {
+    fn of(peers: &Peers, body_size: Option<usize>) -> Self {
+        let slots = peers.ready().map(|(connection, peer)| (*connection, peer.sync.free_requests(body_size)));
+        Self(slots.filter(|(_, slots)| *slots > 0).collect())
+    }
+
+    fn take(&mut self, connection: ConnectionId) {
+        let Some(slots) = self.0.get_mut(&connection) else { return };
+        *slots -= 1;
+        if *slots == 0 {
+            self.0.remove(&connection);
+        }
+    }
+}
+
+/// The peers that may have blocks of a branch.
+struct Holders {
+    /// Up to which height each may have them.
+    heights: SmallMap<ConnectionId, u64>,
+    /// `None` if the line can serve all of them at once.
+    sources: Option<Sources>,
+}
+
+impl Holders {
+    fn reaches(&self, connection: ConnectionId, height: u64) -> bool {
+        self.heights.get(&connection).is_some_and(|most| *most >= height)
+    }
+
+    fn has_room_for(&self, peers: &Peers, connection: ConnectionId) -> bool {
+        let Some(sources) = &self.sources else { return true };
+        peers.get(&connection).is_some_and(|peer| sources.admits(connection, peer))
+    }
+}
+
+impl Synchronizer {
+    /// Requests missing bodies from the peers that may have them.
+    pub(super) fn request_bodies(&mut self, cx: &mut Context, peers: &mut Peers) {
+        if cx.now < self.paused_until {
+            return;
+        }
+        self.replace_stalled(cx, peers);
+        if !self.ledger.wants_bodies(BODY_WINDOW) {
+            return;
+        }
+        for Assignment { connection, id, height } in self.assign_bodies(peers, cx.now) {
+            self.request_body(cx, peers, connection, id, height);
+        }
+    }
+
+    /// Distributes the missing bodies of all branches over the free slots of the peers.
+    fn assign_bodies(&self, peers: &Peers, now: Time) -> Vec<Assignment> {
+        let mut free = FreeSlots::of(peers, self.body_size);
+        let mut assignments = Vec::new();
+        let mut assigned = SmallSet::new();
+        for branch in self.ledger.branches() {
+            if free.0.is_empty() {
+                break;
+            }
+            let mut holders = self.holders(peers, &branch, now);
+
+            // More than can be requested now, because free peers may not have the first ones. But a branch that no peer sends is not
+            // searched to its end.
+            let most = self.requests.len() + assignments.len() + free.0.values().sum::<usize>();
+            for (id, height) in branch.wanted_bodies(BODY_WINDOW).take(most) {
+                if !free
+                    .0
+                    .keys()
+                    .any(|connection| holders.reaches(*connection, height) && holders.has_room_for(peers, *connection))
+                {
+                    break;
+                }
+                // A compact block is requested before its header is known.
+                if self.requests.contains_key(&id) || assigned.contains(&id) {
+                    continue;
+                }
+                if let Some(connection) = self.best_source_of_body(peers, &free, &holders, id, height) {
+                    free.take(connection);
+                    if let Some(sources) = &mut holders.sources {
+                        sources.add(connection);
+                    }
+                    assigned.insert(id);
+                    assignments.push(Assignment { connection, id, height });
+                }
+            }
+        }
+        assignments
+    }
+
+    /// Each branch has its own sources, so that peers that withhold one don't hold up the others.
+    fn holders(&self, peers: &Peers, branch: &Branch<'_>, now: Time) -> Holders {
+        let held = held_height(&self.ledger, branch, self.distrust, now);
+        let heights = peers.ready().map(|(connection, peer)| (*connection, held(peer)));
+        let heights: SmallMap<ConnectionId, u64> = heights.filter(|(_, height)| *height > 0).collect();
+
+        let limit = self.most_sources();
+        let offering = heights.keys().filter_map(|connection| peers.get(connection));
+        let sources = (heights.len() > limit).then(|| Sources::new(limit, self.body_size, offering));
+        Holders { heights, sources }
+    }
+
+    /// Applies the rules at the top of this file.
+    fn best_source_of_body(
+        &self,
+        peers: &Peers,
+        free: &FreeSlots,
+        holders: &Holders,
+        id: BlockId,
+        height: u64,
+    ) -> Option<ConnectionId> {
+        let refusals = self.refusals.get(&id);
+        let may_have = |connection: &ConnectionId| {
+            let has_refused = refusals.is_some_and(|refusals| refusals.contains_key(connection));
+            let has_branch = holders.reaches(*connection, height);
+            !has_refused && (has_branch || peers.get(connection).is_some_and(|peer| peer.sync.knows_block(&id)))
+        };
+
+        let is_urgent = height <= self.ledger.tip().height + URGENT_BODIES;
+        let reliable_only =
+            is_urgent && holders.heights.keys().any(|connection| is_reliable(peers, connection) && may_have(connection));
+        let is_able = |connection: &ConnectionId| {
+            may_have(connection) && (!reliable_only || is_reliable(peers, connection)) && holders.has_room_for(peers, *connection)
+        };
+        let able = free.0.iter().filter(|(connection, _)| is_able(connection));
+
+        let best = able.max_by_key(|(connection, slots)| {
+            let health = usize::from(peers.health(connection).max(1));
+            let speed = holders.sources.as_ref().and_then(|_| peers.get(connection)).map(Sources::speed);
+            let window = peers.get(connection).map_or(0, |peer| peer.sync.window(self.body_size));
+            // By its free share, or the first window to grow would take all requests, and no other could.
+            let room = (**slots * BODIES_PER_PEER).div_ceil(window.max(BODIES_PER_PEER));
+            (room * health, speed, Reverse(**connection))
+        });
+        best.map(|(connection, _)| *connection)
+    }
+}
+
+/// Whether a peer has sent its last requested body in time.
+fn is_reliable(peers: &Peers, connection: &ConnectionId) -> bool {
+    peers.get(connection).is_some_and(|peer| !peer.sync.withholding)
+}
+
+/// Up to which height a peer may have the blocks of a branch. A peer that claims more work than its known headers have may have all
+/// blocks up to its claimed height, unless it is distrusted. Any peer may have a branch that a protocol names.
+pub(super) fn held_height(ledger: &Ledger, branch: &Branch<'_>, distrust: Distrust, now: Time) -> impl Fn(&Peer) -> u64 {
+    let is_wanted = branch.is_wanted();
+    move |peer| {
+        if is_wanted {
+            return u64::MAX;
+        }
+        let shared = peer.sync.best_known.and_then(|best| branch.shared_height(&best)).unwrap_or(0);
+        let is_believed = Synchronizer::claims_more_work(peer, ledger) && !distrust.applies_to(peer, now);
+        shared.max(if is_believed { peer.sync.height } else { 0 })
+    }
+}
