@@ -397,6 +397,12 @@ pub const MINED_KEPT: u64 = 100;
 /// A node that is more blocks behind than this begins to catch up, and leaves transactions for later. That is two minutes of the lab
 /// chain, and more than an ordinary fork.
 pub const INITIAL_DOWNLOAD: u64 = 32;
+/// Interval at which a node that is catching up announces its tip to other newcomers.
+pub(super) const SHARING: Duration = Duration::from_secs(1);
+/// The same for those that are downloading from it. Each hop of a convoy adds this delay.
+pub(super) const PROMPT_SHARING: Duration = Duration::from_millis(100);
+/// A peer that has announced no old block for this long has finished its catch-up, or is stuck.
+pub(super) const SHARING_TIMEOUT: Duration = Duration::from_secs(3);
 /// Peers that a node downloads from at once even over the slowest line, so that one sends while the other gets its next requests.
 pub(super) const FEWEST_SOURCES: usize = 2;
 /// Further peers are asked for blocks as long as less than this is requested from all of them. Small blocks wait for round trips, not

@@ -98,6 +98,8 @@ pub(super) enum Timer {
     ExpectedPing(ConnectionId),
     /// A peer may be due for a poll of its mempool.
     Poll,
+    /// Announces how far the node has caught up.
+    Share,
 }
 
 #[derive(Default)]

@@ -64,6 +64,9 @@ pub(crate) struct PeerRelay {
     /// Number of transactions requested from the peer.
     pub(crate) requested: usize,
     pub(crate) uploads: Uploads,
+    /// The tip that this node has last announced to the peer while catching up, and when.
+    pub(crate) shared_height: u64,
+    pub(crate) shared_at: Time,
     /// Announced transactions that wait for a request, the oldest first.
     pub(crate) offered: VecDeque<TxId>,
     /// After how many more blocks the peer is polled out of turn.
@@ -217,6 +220,8 @@ pub(crate) struct PeerSync {
     /// Whether the peer is to be asked for headers, whatever work it claims: it has announced a block on an unknown chain, or it may
     /// have left a chain that this node cannot follow.
     pub(crate) is_due_for_headers: bool,
+    /// When it last announced an old block, as a node does while it catches up.
+    pub(crate) shared_at: Option<Time>,
     pub(crate) headers_request: Option<HeadersRequest>,
     /// The newest block in the locator of the last request for headers.
     pub(crate) asked_after: Option<BlockId>,
@@ -290,6 +295,10 @@ impl PeerSync {
         let is_higher = height > self.height;
         self.height = self.height.max(height);
         is_higher
+    }
+
+    pub(crate) fn has_shared_within(&self, time: Duration, now: Time) -> bool {
+        self.shared_at.is_some_and(|at| now.since(at) < time)
     }
 
     /// How long the peer may take for what is requested from it.

@@ -16,6 +16,7 @@ struct Marker {
 pub(crate) struct Uploads {
     /// Requests without an answer, the oldest first.
     pub(crate) waiting: VecDeque<BlockId>,
+    pub(crate) last_request: Time,
     /// Whether the store is reading the first of them.
     pub(crate) is_loading: bool,
     /// The size of the latest block, which is the best guess for the next ones.

@@ -6,6 +6,7 @@
 //! | File | Topic |
 //! |---|---|
 //! | `blocks` | announces blocks |
+//! | `sharing` | announces the tip during a catch-up |
 //! | `uploads` | serves requested blocks |
 //! | `transactions` | requests, checks and passes on transactions |
 //! | `announcements` | sends new transactions or their ids in batches |
@@ -18,6 +19,7 @@ pub(crate) mod blocks;
 mod inventory;
 mod polls;
 mod rejections;
+mod sharing;
 mod transactions;
 mod uploads;
 
@@ -50,6 +52,8 @@ pub(crate) struct Relay {
     polls: Polls,
     /// Blocks that are being read from the store, by request: the peer that requested them.
     loads: SmallMap<u64, ConnectionId>,
+    /// Whether the timer for announcing the tip of a catch-up is set.
+    is_sharing_due: bool,
     /// Which peers have accepted which blocks of this node: their ids combined.
     accepted: RecentIds,
     /// Idle unless the mode is mixed.
@@ -71,6 +75,7 @@ impl Relay {
             rejections: VecDeque::new(),
             polls: Polls::default(),
             loads: SmallMap::new(),
+            is_sharing_due: false,
             accepted: RecentIds::default(),
             pushers: Pushers::new(Feed::Transactions),
             pace: Pace::Idle { next_batch: Time(0) },

@@ -30,6 +30,7 @@ impl Relay {
     ) {
         let Some(peer) = peers.get_mut(&connection) else { return };
         peer.relay.uploads.waiting.push_back(id);
+        peer.relay.uploads.last_request = cx.now;
         self.upload(cx, peers, ledger, connection, &[]);
     }
 

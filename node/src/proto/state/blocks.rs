@@ -102,13 +102,14 @@ impl State {
     fn relay_new_tip(&mut self, connected: &[Arc<Block>], returned: &[TxId]) {
         let Self { cx, peers, relay, sync, mempool, .. } = self;
 
-        // Old blocks are not announced.
         let tip = sync.ledger.tip();
         if !sync.is_behind(cx.now, 1)
             && let Some(block) = connected.last().filter(|block| block.header.height == tip.height)
         {
             relay.confirm_to_miners(cx, peers, connected);
             relay.announce_block(cx, peers, block, tip.id);
+        } else if sync.is_catching_up() {
+            relay.share_soon(cx);
         }
 
         // After the block, on which they may depend.

@@ -337,6 +337,7 @@ impl State {
             Timer::Transaction(id) => self.relay.on_transaction_timer(cx, peers, id),
             Timer::Announce => self.relay.on_announce_timer(cx, peers, &self.mempool),
             Timer::AnnounceLate => self.relay.on_late_timer(cx, peers, &self.mempool),
+            Timer::Share => self.relay.on_share_timer(cx, peers, &self.sync.ledger),
             Timer::Poll => self.fetch_missed_transactions(),
             Timer::Dial => self.discovery.on_dial_timer(cx, peers),
             Timer::Exchange => self.discovery.on_exchange_timer(cx, peers),

@@ -7,7 +7,7 @@ use super::Synchronizer;
 use super::low_work::has_low_work;
 use crate::chain::{Block, BlockError, BlockId, Connected, Hash256, HeaderError, Verdict};
 use crate::proto::context::Context;
-use crate::proto::limits::{BODY_SOURCES, RECENT_BLOCK_TIMES};
+use crate::proto::limits::BODY_SOURCES;
 use crate::proto::peer_data::Credibility;
 use crate::proto::peers::{Peers, Sender};
 use crate::proto::{ChangedBody, ConnectionId, Contribution, DropReason, Event, Misbehavior};
@@ -65,8 +65,11 @@ impl Synchronizer {
         } else {
             Delivery::Announced
         };
-        self.note_size(cx, size, delivery);
+        self.note_size(cx, connection, size, delivery);
         self.note_delivery(cx, peers, connection, id, delivery);
+        if !answer && let Some(peer) = peers.get_mut(&connection) {
+            self.note_sharing(cx, peer, &block.header);
+        }
 
         match self.judge_body(&id, block, delivery, is_sought) {
             BodyCase::Duplicate => {
@@ -86,10 +89,11 @@ impl Synchronizer {
     }
 
     /// The sizes of bodies determine how many are requested next, and when.
-    fn note_size(&mut self, cx: &mut Context, size: usize, delivery: Delivery) {
+    fn note_size(&mut self, cx: &mut Context, from: ConnectionId, size: usize, delivery: Delivery) {
         if delivery == Delivery::Expected {
             let earlier = self.body_size.unwrap_or(0);
             self.body_size = Some(size.max(earlier - earlier / 8));
+            self.convoy.count(from, size, cx.now);
         }
         self.limit_bandwidth(cx, size);
     }
@@ -200,8 +204,7 @@ impl Synchronizer {
         let sender = self.senders.remove(&id);
         if verdict.result.is_ok() {
             self.refusals.remove(&id);
-            let recent = self.ledger.spec().block_time_ms * RECENT_BLOCK_TIMES;
-            if verdict.block.header.time.saturating_add(recent) < cx.clock() {
+            if self.is_old(cx, &verdict.block.header) {
                 self.last_progress = cx.now;
             }
         }

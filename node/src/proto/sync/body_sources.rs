@@ -6,13 +6,15 @@
 //! 2. A block that is validated soon goes to a peer that withheld its last one only if no other peer may have it.
 //! 3. Of these peers, the one with the most room in its window, weighted by its health, gets the request, which spreads the load. Of equal ones,
 //!    the fastest does if the line has no room for all, and otherwise the oldest connection.
+//!
+//! While the node has a guide, it asks no other peer for the best branch; see `convoy`.
 
 use super::Synchronizer;
 use super::claims::Distrust;
 use super::line::Sources;
 use crate::chain::{BlockId, Branch, Ledger};
 use crate::proto::context::Context;
-use crate::proto::limits::{BODIES_PER_PEER, BODY_WINDOW, URGENT_BODIES};
+use crate::proto::limits::{BODIES_PER_PEER, BODY_WINDOW, SHARING_TIMEOUT, URGENT_BODIES};
 use crate::proto::peers::{Peer, Peers};
 use crate::proto::{ConnectionId, Time};
 use crate::small_map::SmallMap;
@@ -50,6 +52,8 @@ struct Holders {
     heights: SmallMap<ConnectionId, u64>,
     /// `None` if the line can serve all of them at once.
     sources: Option<Sources>,
+    /// The only one that is asked, while the node follows it.
+    guide: Option<ConnectionId>,
 }
 
 impl Holders {
@@ -58,6 +62,9 @@ impl Holders {
     }
 
     fn has_room_for(&self, peers: &Peers, connection: ConnectionId) -> bool {
+        if let Some(guide) = self.guide {
+            return connection == guide;
+        }
         let Some(sources) = &self.sources else { return true };
         peers.get(&connection).is_some_and(|peer| sources.admits(connection, peer))
     }
@@ -126,7 +133,8 @@ impl Synchronizer {
         let limit = self.most_sources();
         let offering = heights.keys().filter_map(|connection| peers.get(connection));
         let sources = (heights.len() > limit).then(|| Sources::new(limit, self.body_size, offering));
-        Holders { heights, sources }
+        let guide = self.convoy.guide().filter(|_| branch.tip() == self.ledger.best_header());
+        Holders { heights, sources, guide }
     }
 
     /// Applies the rules at the top of this file.
@@ -179,7 +187,15 @@ pub(super) fn held_height(ledger: &Ledger, branch: &Branch<'_>, distrust: Distru
             return u64::MAX;
         }
         let shared = peer.sync.best_known.and_then(|best| branch.shared_height(&best)).unwrap_or(0);
-        let is_believed = Synchronizer::claims_more_work(peer, ledger) && !distrust.applies_to(peer, now);
-        shared.max(if is_believed { peer.sync.height } else { 0 })
+        if distrust.applies_to(peer, now) {
+            shared
+        } else if peer.sync.has_shared_within(SHARING_TIMEOUT, now) && peer.reported_height() > branch.tip().height {
+            // This newcomer has run ahead of the known headers, so nothing can prove its announcements yet.
+            peer.reported_height()
+        } else if Synchronizer::claims_more_work(peer, ledger) {
+            shared.max(peer.sync.height)
+        } else {
+            shared
+        }
     }
 }

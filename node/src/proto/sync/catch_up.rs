@@ -14,9 +14,10 @@
 use super::Synchronizer;
 use super::body_requests::BodyRequest;
 use super::line::Line;
+use crate::chain::Header;
 use crate::proto::context::Context;
-use crate::proto::limits::{STEADY_LAG, WITHHELD_PATIENCE};
-use crate::proto::peer_data::Side;
+use crate::proto::limits::{RECENT_BLOCK_TIMES, SHARING_TIMEOUT, STEADY_LAG, WITHHELD_PATIENCE};
+use crate::proto::peer_data::{Credibility, Side};
 use crate::proto::peers::{Peer, Peers};
 use crate::proto::{ConnectionId, Direction, Time};
 
@@ -45,6 +46,18 @@ impl Synchronizer {
         } else {
             self.line = None;
         }
+    }
+
+    pub(super) fn is_old(&self, cx: &Context, header: &Header) -> bool {
+        let recent = self.ledger.spec().block_time_ms * RECENT_BLOCK_TIMES;
+        header.time.saturating_add(recent) < cx.clock()
+    }
+
+    /// Whether the chain comes from a peer that is still catching up itself. Reaching that peer's tip doesn't end the download.
+    pub(super) fn follows_newcomer(&self, now: Time, peers: &Peers) -> bool {
+        let mut sources = peers.ready().filter(|(_, peer)| peer.sync.credibility == Credibility::Proved);
+        now.since(self.last_progress) < SHARING_TIMEOUT
+            && sources.any(|(_, peer)| peer.sync.has_shared_within(SHARING_TIMEOUT, now))
     }
 
     /// Whether an old block was validated lately, or a large one is on its way.

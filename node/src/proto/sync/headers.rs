@@ -112,6 +112,9 @@ impl Synchronizer {
                 Asked::Headers => Occasion::Answer,
             }
         } else {
+            if let [header] = headers {
+                self.note_sharing(cx, peer, header);
+            }
             Occasion::Announcement
         };
 

@@ -18,6 +18,7 @@
 //! | `tip_checks` | finds chains whose announcements the node has missed |
 //! | `catch_up` | decides whether the node is catching up, and whether it ever has |
 //! | `line` | measures the node's own line, and limits the peers that send at once |
+//! | `convoy` | downloads through another newcomer while the source is crowded |
 //! | `low_work` | follows chains of low work without storing them |
 //! | `body_sources` | chooses the peers to ask for bodies |
 //! | `body_requests` | requests bodies, and waits for them |
@@ -36,6 +37,7 @@ mod body_sources;
 mod catch_up;
 mod claims;
 mod compact;
+mod convoy;
 mod dropped;
 mod header_requests;
 mod headers;
@@ -60,6 +62,7 @@ use crate::util::LogThrottle;
 use crate::wire::Hello;
 use body_requests::BodyRequest;
 use claims::Distrust;
+use convoy::Convoy;
 use dropped::Gap;
 use line::Line;
 use snapshot::StateDownload;
@@ -120,6 +123,7 @@ pub(crate) struct Synchronizer {
     has_caught_up: bool,
     /// The node's own line, while it is catching up.
     line: Option<Line>,
+    convoy: Convoy,
     /// Whether a peer may have a refused chain.
     has_obstacles: bool,
     future_headers: LogThrottle,
@@ -158,6 +162,7 @@ impl Synchronizer {
             last_progress: Time(0),
             has_caught_up: false,
             line: None,
+            convoy: Convoy::default(),
             has_obstacles: false,
             future_headers: LogThrottle::default(),
             rival_warnings: LogThrottle::default(),
@@ -171,6 +176,7 @@ impl Synchronizer {
         }
         self.update_catch_up(cx, peers);
         if !self.is_paused {
+            self.update_convoy(cx, peers);
             self.check_gap(cx, peers);
             self.request_best_headers(cx, peers);
             if !self.continue_snapshot(cx, peers) {

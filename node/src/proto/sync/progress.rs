@@ -87,7 +87,7 @@ impl Synchronizer {
             let is_following = was_synced && best.height <= self.ledger.tip().height.saturating_add(STEADY_LAG);
             return is_following || self.is_best_branch_withheld(cx.now, peers);
         }
-        if self.height_of_all_peers(cx, peers).is_some() {
+        if self.height_of_all_peers(cx, peers).is_some() || !was_synced && self.follows_newcomer(cx.now, peers) {
             return false;
         }
         was_synced && self.checks_claims || !self.awaits_proof(cx, peers)
@@ -133,7 +133,7 @@ impl Synchronizer {
     }
 
     /// The height at which the synchronization will end, as far as that is known.
-    fn target_height(&self, cx: &Context, peers: &Peers) -> u64 {
+    pub(super) fn target_height(&self, cx: &Context, peers: &Peers) -> u64 {
         // Only a part of a long chain's headers is known. A peer that sends them knows how many there are, but may lie.
         let senders = peers.ready().filter(|(_, peer)| peer.sync.flow == HeaderFlow::Advancing);
         let claimed = senders.map(|(_, peer)| peer.sync.height).max();

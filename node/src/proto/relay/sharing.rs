@@ -1,0 +1,54 @@
+//! Tells other newcomers how far this node has caught up, so that they can download those blocks from it.
+//!
+//! Announcing every old block would cost as much as an empty block does. So the node announces its tip at intervals: short ones for
+//! the peers that are downloading from it, and longer ones for the rest.
+
+use super::Relay;
+use crate::chain::Ledger;
+use crate::proto::context::Context;
+use crate::proto::limits::{PROMPT_SHARING, SHARING};
+use crate::proto::peers::{Peer, Peers};
+use crate::proto::timers::Timer;
+use crate::wire::{Message, Priority};
+use std::time::Duration;
+
+impl Relay {
+    /// The tip has advanced during a catch-up.
+    pub(crate) fn share_soon(&mut self, cx: &mut Context) {
+        if std::mem::replace(&mut self.is_sharing_due, true) {
+            return;
+        }
+
+        // Peers probably limit unrequested messages as this node does. These take at most a tenth of that.
+        let allowed = Duration::from_millis(10_000 / cx.config.limits.message_rate.max(1));
+        cx.set_timer(PROMPT_SHARING.max(allowed), Timer::Share);
+    }
+
+    pub(crate) fn on_share_timer(&mut self, cx: &mut Context, peers: &mut Peers, ledger: &Ledger) {
+        self.is_sharing_due = false;
+        let Some(&tip) = ledger.header(&ledger.tip().id).filter(|_| ledger.has_branches()) else { return };
+
+        let mut receivers = Vec::new();
+        for (connection, peer) in peers.iter_mut() {
+            if peer.relay.shared_height == tip.height || !is_newcomer(cx, peer, ledger) {
+                continue;
+            }
+
+            let is_downloading = cx.now.since(peer.relay.uploads.last_request) < SHARING;
+            if is_downloading || cx.now.since(peer.relay.shared_at) >= SHARING {
+                peer.relay.shared_height = tip.height;
+                peer.relay.shared_at = cx.now;
+                receivers.push(*connection);
+            } else {
+                self.share_soon(cx);
+            }
+        }
+        peers.broadcast_with_priority(cx, receivers, Message::Headers { answer: false, headers: vec![tip] }, Priority::High);
+    }
+}
+
+/// That includes one that is a little ahead, because it may choose this node as its guide.
+fn is_newcomer(cx: &Context, peer: &Peer, ledger: &Ledger) -> bool {
+    let far_behind = ledger.best_header().height.saturating_sub(cx.config.sync.initial_download);
+    peer.is_ready() && peer.reported_height() < far_behind.max(ledger.height())
+}
