@@ -11,6 +11,8 @@ use std::sync::mpsc::{Receiver, Sender, channel};
 use std::thread;
 use tokio::sync::oneshot;
 
+pub(super) type Confirmation = Box<dyn FnOnce(bool) + Send>;
+
 pub(super) enum StoreRequest {
     Store(Box<Batch>),
     /// Answered by [`Input::Loaded`].
@@ -19,7 +21,7 @@ pub(super) enum StoreRequest {
     Read(BlockId, oneshot::Sender<Option<Arc<Block>>>),
     SaveAddresses(Box<SavedAddresses>),
     /// Calls a function once everything before it is committed, with `false` if that has failed.
-    Confirm(Box<dyn FnOnce(bool) + Send>),
+    Confirm(Confirmation),
 }
 
 /// Where a node keeps its data.

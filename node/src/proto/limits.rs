@@ -437,6 +437,12 @@ pub const REQUESTED_HASHES: u64 = 16;
 pub const REQUEST_ADJUSTMENT: u64 = 3;
 /// Least interval between templates with new transactions.
 pub const TEMPLATE_RENEWAL: Duration = Duration::from_secs(1);
+/// Old blocks that a node collects for one commit. Each commit rewrites whole pages, however small its blocks are.
+pub(super) const COLLECTED_BLOCKS: usize = 1_024;
+/// The same limit in bytes.
+pub(super) const COLLECTED_BYTES: usize = 1 << 20;
+/// How long it collects them at most. After a crash, it downloads these blocks again.
+pub(super) const COLLECTED_TIME: Duration = Duration::from_millis(500);
 /// Pause before a failed write to the store is repeated.
 pub const STORE_RETRY: Duration = Duration::from_secs(5);
 /// A synchronized node counts as such until it is more blocks behind than this. Short delays and forks are common.

@@ -1,19 +1,30 @@
 //! Stores validated blocks, changes to payments, and the data of protocols. If the store fails, they stay in memory and are stored again
 //! later.
+//!
+//! During a catch-up, blocks are collected for a moment. They join the next batch, whatever causes it, so the store never has a tip
+//! without its blocks.
 
 use super::barrier::Barrier;
 use super::context::Context;
-use super::limits::STORE_RETRY;
+use super::limits::{COLLECTED_BLOCKS, COLLECTED_BYTES, COLLECTED_TIME, STORE_RETRY};
 use super::timers::Timer;
-use super::{Event, Failure, Output};
+use super::{Event, Failure, Output, Time};
 use crate::chain::{Block, BlockId, Ledger, PaymentChanges, Snapshot, Tip};
 use crate::store::{Batch, ProtocolChanges};
 use crate::util::LogThrottle;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+/// Blocks that wait for the next batch.
+struct Collected {
+    blocks: Vec<Arc<Block>>,
+    bytes: usize,
+    due: Time,
+}
+
 #[derive(Default)]
 pub(super) struct Storage {
+    collected: Option<Collected>,
     /// Blocks that the store has not confirmed, by height.
     unconfirmed: BTreeMap<(u64, BlockId), Arc<Block>>,
     /// Changes that go into the next batch.
@@ -35,14 +46,44 @@ pub(super) struct Storage {
 }
 
 impl Storage {
+    /// Keeps blocks for the next batch. Returns whether that is full.
+    pub(super) fn collect(&mut self, cx: &mut Context, blocks: &[Arc<Block>]) -> bool {
+        let due = cx.now + COLLECTED_TIME;
+        if self.collected.is_none() {
+            cx.timers.set(due, Timer::Store);
+        }
+
+        let collected = self.collected.get_or_insert(Collected { blocks: Vec::new(), bytes: 0, due });
+        collected.blocks.extend_from_slice(blocks);
+        collected.bytes += blocks.iter().map(|block| block.size()).sum::<usize>();
+        collected.blocks.len() >= COLLECTED_BLOCKS || collected.bytes >= COLLECTED_BYTES
+    }
+
+    pub(super) fn is_collecting(&self) -> bool {
+        self.collected.is_some()
+    }
+
+    /// The collected blocks and then `blocks`, which all await the store's confirmation from now on.
+    fn hand_over(&mut self, cx: &mut Context, blocks: &[Arc<Block>]) -> Vec<Arc<Block>> {
+        let mut all = Vec::new();
+        if let Some(collected) = self.collected.take() {
+            cx.timers.cancel(collected.due, Timer::Store);
+            all = collected.blocks;
+        }
+
+        all.extend_from_slice(blocks);
+        self.unconfirmed.extend(all.iter().map(|block| ((block.header.height, block.id()), block.clone())));
+        all
+    }
+
     pub(super) fn store(&mut self, cx: &mut Context, ledger: &Ledger, blocks: &[Arc<Block>]) {
-        self.unconfirmed.extend(blocks.iter().map(|block| ((block.header.height, block.id()), block.clone())));
+        let blocks = self.hand_over(cx, blocks);
         if let Some(error) = &self.error {
             // Without another warning.
             cx.failures.insert(Failure::STORE.into(), self.problem(error));
         }
         if !self.waits_for_retry {
-            self.write(cx, ledger, blocks.to_vec());
+            self.write(cx, ledger, blocks);
         }
     }
 
@@ -51,7 +92,8 @@ impl Storage {
         self.has_new_headers = true;
         self.lacks_headers = true;
         // Even while the store fails. In one batch with the older blocks that follow, it would remove them.
-        self.write(cx, ledger, Vec::new());
+        let collected = self.hand_over(cx, &[]);
+        self.write(cx, ledger, collected);
     }
 
     /// Adds changes to the next batch.
@@ -124,12 +166,13 @@ impl Storage {
 
     /// Whether the store has confirmed everything.
     pub(super) fn is_complete(&self) -> bool {
-        let has_changes = !self.payments.is_empty() || self.barrier.pending().is_some();
+        let has_changes = self.is_collecting() || !self.payments.is_empty() || self.barrier.pending().is_some();
         self.unconfirmed.is_empty() && !self.lacks_headers && !has_changes && self.error.is_none()
     }
 
     /// Stores all unconfirmed blocks again.
     pub(super) fn store_unconfirmed(&mut self, cx: &mut Context, ledger: &Ledger) {
+        self.hand_over(cx, &[]);
         if !self.is_complete() {
             self.write(cx, ledger, self.unconfirmed.values().cloned().collect());
         }

@@ -100,6 +100,8 @@ pub(super) enum Timer {
     Poll,
     /// Announces how far the node has caught up.
     Share,
+    /// Stores the blocks that a catch-up has collected.
+    Store,
 }
 
 #[derive(Default)]

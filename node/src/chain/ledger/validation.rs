@@ -75,6 +75,11 @@ impl Ledger {
         self.extend_history();
     }
 
+    /// Whether a verdict is still to come.
+    pub(crate) fn is_validating(&self) -> bool {
+        self.job.is_some()
+    }
+
     /// The next step of the validation. There is one job at a time, and none while too many blocks wait for the store.
     pub fn next_need(&mut self) -> Need {
         if self.job.is_some() || self.bodies.waits_for_store() {

@@ -22,7 +22,7 @@ use super::node::{EventPublisher, Subscriber};
 use super::pause_control::{PauseControl, RunMode};
 use super::port_mapping::MappingRequest;
 use super::secure::Transport;
-use super::store_thread::{StoreRequest, StoreThread};
+use super::store_thread::{Confirmation, StoreRequest, StoreThread};
 use super::tap::SharedCapture;
 use super::workers::Workers;
 use crate::capture::{Entry, Query};
@@ -143,6 +143,8 @@ pub(super) struct Driver {
     submissions: Vec<(Option<TxId>, SubmitReply)>,
     /// Those that the current input has accepted. They are answered when they are stored.
     accepted: Vec<(TxId, SubmitReply)>,
+    /// They wait for the blocks that the state machine is collecting.
+    confirmations: Vec<Confirmation>,
     /// In the order of their requests.
     block_callers: VecDeque<BlockCaller>,
     delivery_callers: DeliveryCallers,
@@ -180,6 +182,7 @@ impl Driver {
             pending: Pending::default(),
             submissions: Vec::new(),
             accepted: Vec::new(),
+            confirmations: Vec::new(),
             block_callers: VecDeque::new(),
             delivery_callers: DeliveryCallers::default(),
             mismatch_warnings: LogThrottle::default(),
@@ -493,6 +496,7 @@ impl Driver {
             self.confirm_stored(Box::new(answer));
         }
         self.answer_block_caller();
+        self.pass_on_confirmations();
     }
 
     /// Encodes a message once and queues it for all receivers.

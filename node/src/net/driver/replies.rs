@@ -4,7 +4,7 @@ use super::Driver;
 use crate::chain::limits::MAX_FUTURE_MS;
 use crate::chain::{BlockId, SealKind};
 use crate::net::MiningError;
-use crate::net::store_thread::StoreRequest;
+use crate::net::store_thread::{Confirmation, StoreRequest};
 use crate::proto::{Command, DeliveryResult, Input};
 use crate::small_map::SmallMap;
 use tokio::sync::oneshot;
@@ -88,12 +88,24 @@ impl Driver {
     }
 
     /// Calls a function once all changes so far are stored, or with `false` if that has failed.
-    pub(super) fn confirm_stored(&self, answer: Box<dyn FnOnce(bool) + Send>) {
-        if self.behavior.state().waits_for_store_retry() {
-            // The store thread doesn't know of the changes that are held back, and may have committed all others.
-            answer(false);
-        } else {
-            self.store.request(StoreRequest::Confirm(answer));
+    pub(super) fn confirm_stored(&mut self, answer: Confirmation) {
+        self.confirmations.push(answer);
+        self.pass_on_confirmations();
+    }
+
+    /// The store thread doesn't know of the changes that the state machine holds back, and may have committed all others.
+    pub(super) fn pass_on_confirmations(&mut self) {
+        let state = self.behavior.state();
+        if state.is_collecting_blocks() {
+            return;
+        }
+
+        for answer in self.confirmations.drain(..) {
+            if state.waits_for_store_retry() {
+                answer(false);
+            } else {
+                self.store.request(StoreRequest::Confirm(answer));
+            }
         }
     }
 }

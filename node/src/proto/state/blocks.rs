@@ -23,8 +23,7 @@ impl State {
             Connected::Replayed | Connected::Stale => {}
         }
         let Self { cx, peers, relay, sync, .. } = self;
-        sync.advance(cx);
-        sync.schedule(cx, peers);
+        sync.continue_after_block(cx, peers);
 
         if relay.missed_transactions {
             self.fetch_missed_transactions();
@@ -71,7 +70,11 @@ impl State {
         self.relay.reconsider(&mut self.cx, &mut self.peers, &mut self.mempool);
 
         self.prune_history();
-        self.store(connected);
+        if is_recent || reorg.is_some() {
+            self.store(connected);
+        } else if self.storage.collect(&mut self.cx, connected) {
+            self.store(&[]);
+        }
 
         self.relay_new_tip(connected, &returned);
         self.run_miner(Miner::on_new_tip);

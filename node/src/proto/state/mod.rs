@@ -154,6 +154,12 @@ impl State {
         self.sync.is_catching_up()
     }
 
+    /// Whether the node has validated blocks that it will pass to the store in a moment.
+    #[cfg_attr(not(feature = "tcp"), allow(dead_code, reason = "for the driver on sockets"))]
+    pub(crate) fn is_collecting_blocks(&self) -> bool {
+        self.storage.is_collecting()
+    }
+
     /// The address at which others can dial this node, if it is known.
     pub fn own_address(&self) -> Option<SocketAddr> {
         self.discovery.own_address(&self.cx)
@@ -362,6 +368,7 @@ impl State {
             Timer::Receipt(number) => self.protocols.on_receipt_timer(cx, peers, &self.sync.ledger, number),
             Timer::AnnouncePublished => self.protocols.on_announce_timer(cx, peers),
             Timer::FetchPublished => self.protocols.on_fetch_timer(cx, peers),
+            Timer::Store => self.store(&[]),
             Timer::StoreRetry => self.storage.on_retry_timer(cx, &self.sync.ledger),
             Timer::Report(counters) => {
                 self.report_counters(counters);

@@ -181,8 +181,7 @@ impl Synchronizer {
             }
         }
 
-        self.advance(cx);
-        self.schedule(cx, peers);
+        self.continue_after_block(cx, peers);
     }
 
     /// Keeps the sender of a body until its verdict.
@@ -198,7 +197,7 @@ impl Synchronizer {
         self.senders.insert(id, sender);
     }
 
-    /// A block was validated. [`Synchronizer::advance`] and [`Synchronizer::schedule`] have to follow.
+    /// A block was validated. [`Synchronizer::continue_after_block`] has to follow.
     pub(crate) fn on_validated(&mut self, cx: &mut Context, peers: &mut Peers, verdict: &Verdict) -> Connected {
         let id = verdict.id;
         let sender = self.senders.remove(&id);

@@ -53,6 +53,8 @@ impl Tally {
 
 struct Guide {
     connection: ConnectionId,
+    /// Bodies that other peers have yet to send. The trial begins after them.
+    left_over: usize,
     required_rate: u128,
     trial: Duration,
     until: Time,
@@ -75,13 +77,17 @@ impl Convoy {
 
     /// A requested body has arrived.
     pub(super) fn count(&mut self, from: ConnectionId, bytes: usize, now: Time) {
-        let is_left_over = self.guide().is_some_and(|guide| guide != from);
+        if let Some(guide) = self.guide.as_mut().filter(|guide| guide.connection != from && guide.left_over > 0) {
+            guide.left_over -= 1;
+            self.tally = None;
+        }
+
         match &mut self.tally {
-            Some(tally) if !is_left_over => {
+            Some(tally) => {
                 tally.blocks = tally.blocks.saturating_add(1);
                 tally.bytes = tally.bytes.saturating_add(bytes);
             }
-            _ => self.tally = Some(Tally::new(now)),
+            None => self.tally = Some(Tally::new(now)),
         }
     }
 
@@ -142,6 +148,7 @@ impl Synchronizer {
         let before = level.filter(|(_, peer)| peer.id < cx.id && !peer.sync.withholding);
         self.convoy.guide = before.max_by_key(|(_, peer)| peer.id).map(|(connection, _)| Guide {
             connection: *connection,
+            left_over: self.requests.len(),
             required_rate: tally.rate(cx.now) * REQUIRED_PERCENT / 100,
             trial: TRIAL.max(time_per_block * SAMPLE_BLOCKS),
             until: cx.now + TERM,

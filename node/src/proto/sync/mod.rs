@@ -89,6 +89,8 @@ pub(crate) struct Synchronizer {
     pub(crate) loading: Option<u64>,
     /// The block that a user has last submitted. Its branch is kept like one that a peer offers, because more may follow.
     pub(crate) last_submitted: Option<BlockId>,
+    /// When [`Synchronizer::schedule`] last ran.
+    scheduled_at: Time,
     /// When the block that is validated next may be late.
     next_check: Option<Time>,
     /// The size of the largest recent body. It limits the number of requests.
@@ -143,6 +145,7 @@ impl Synchronizer {
             senders: BTreeMap::new(),
             loading: None,
             last_submitted: None,
+            scheduled_at: Time(0),
             next_check: None,
             body_size: None,
             downloaded: 0,
@@ -174,6 +177,7 @@ impl Synchronizer {
         if cx.stopping {
             return;
         }
+        self.scheduled_at = cx.now;
         self.update_catch_up(cx, peers);
         if !self.is_paused {
             self.update_convoy(cx, peers);
@@ -186,6 +190,17 @@ impl Synchronizer {
             }
         }
         self.report(cx, peers);
+    }
+
+    /// A block has arrived or was validated. During a catch-up, hundreds do at the same moment, and the verdict that is still to come
+    /// makes the requests for all of them.
+    pub(crate) fn continue_after_block(&mut self, cx: &mut Context, peers: &mut Peers) {
+        self.advance(cx);
+
+        let is_within_batch = self.is_catching_up() && self.ledger.is_validating() && self.scheduled_at == cx.now;
+        if !is_within_batch {
+            self.schedule(cx, peers);
+        }
     }
 
     /// A peer has reported its chain in the handshake. [`Synchronizer::schedule`] has to follow.

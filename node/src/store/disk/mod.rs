@@ -11,6 +11,7 @@ use super::layout::{self, ACCOUNTS, BLOCKS, HEADERS, META, SNAPSHOT_ACCOUNTS};
 use super::limits::{CHAIN_FILE, FORMAT};
 use super::{Batch, ChainMark, Store, StoreError};
 use crate::chain::{AccountId, Block, BlockId, ChainId, ChainSpec, Hash256, Header, Snapshot, State, Stored};
+use crate::shared_sort::SharedSort;
 use crate::util::catch_panic;
 use redb::{Database, DatabaseError, ReadableDatabase, ReadableTable, ReadableTableMetadata, Table, TableDefinition, TableError};
 use std::cell::{Cell, RefCell};
@@ -304,9 +305,13 @@ impl DiskStore {
             for header in &batch.headers {
                 self.write_header(&mut headers, &header.id(), header)?;
             }
-            for block in &batch.blocks {
-                let id = block.id();
-                self.write_header(&mut headers, &id, &block.header)?;
+            let mut by_id: Vec<_> = batch.blocks.iter().map(|block| (block.id(), block)).collect();
+            for (id, block) in &by_id {
+                self.write_header(&mut headers, id, &block.header)?;
+            }
+            // The cache is small. In any other order, a page would be written out and read back for each of its blocks.
+            by_id.shared_sort_by_key(|(id, _)| *id);
+            for (id, block) in by_id {
                 blocks.insert(&id.0, layout::encode_block(block).as_slice())?;
             }
             if batch.first_block > committed.first_block {
