@@ -84,7 +84,7 @@ async fn processor_time(chain: &Chain) -> Duration {
     times[PROCESSOR_RUNS / 2]
 }
 
-pub async fn print_table(scaled: impl Fn(usize) -> usize) {
+pub(crate) async fn print_table(scaled: impl Fn(usize) -> usize) {
     println!("| Newcomers | Measured | Reference |");
     println!("|---|---|---|");
 

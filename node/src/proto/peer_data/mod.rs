@@ -222,6 +222,8 @@ pub(crate) struct PeerSync {
     pub(crate) is_due_for_headers: bool,
     /// When it last announced an old block, as a node does while it catches up.
     pub(crate) shared_at: Option<Time>,
+    /// Whether it was too slow while this node downloaded only from it.
+    pub(crate) has_failed_as_guide: bool,
     pub(crate) headers_request: Option<HeadersRequest>,
     /// The newest block in the locator of the last request for headers.
     pub(crate) asked_after: Option<BlockId>,

@@ -65,10 +65,14 @@ impl Synchronizer {
         } else {
             Delivery::Announced
         };
-        self.note_size(cx, connection, size, delivery);
+        self.note_size(cx, size, delivery);
         self.note_delivery(cx, peers, connection, id, delivery);
-        if !answer && let Some(peer) = peers.get_mut(&connection) {
-            self.note_sharing(cx, peer, &block.header);
+        if let Some(peer) = peers.get_mut(&connection) {
+            match delivery {
+                Delivery::Expected => self.convoy.count(connection, peer, size, cx.now),
+                Delivery::Announced => self.note_sharing(cx, peer, &block.header),
+                Delivery::Late => {}
+            }
         }
 
         match self.judge_body(&id, block, delivery, is_sought) {
@@ -89,11 +93,10 @@ impl Synchronizer {
     }
 
     /// The sizes of bodies determine how many are requested next, and when.
-    fn note_size(&mut self, cx: &mut Context, from: ConnectionId, size: usize, delivery: Delivery) {
+    fn note_size(&mut self, cx: &mut Context, size: usize, delivery: Delivery) {
         if delivery == Delivery::Expected {
             let earlier = self.body_size.unwrap_or(0);
             self.body_size = Some(size.max(earlier - earlier / 8));
-            self.convoy.count(from, size, cx.now);
         }
         self.limit_bandwidth(cx, size);
     }

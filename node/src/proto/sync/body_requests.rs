@@ -8,7 +8,7 @@ use crate::chain::BlockId;
 use crate::proto::context::Context;
 use crate::proto::limits::{
     ANSWER_TIMEOUT, BODIES_PER_PEER, COMPACT_BLOCK_DISTANCE, KNOWN_BLOCKS_PER_PEER, LATE_FACTOR, LONGEST_ANSWER_TIMEOUT,
-    SMALL_CHUNK, STALL_FACTOR,
+    SHARING_TIMEOUT, SMALL_CHUNK, STALL_FACTOR,
 };
 use crate::proto::peer_data::Sample;
 use crate::proto::peers::{Peer, Peers};
@@ -260,6 +260,8 @@ impl Synchronizer {
                 let held = held_height(&self.ledger, &branch, self.distrust, cx.now);
                 // How long the other peers that have it would take for all that this one has to send.
                 let others = peers.ready().filter(|(other, _)| **other != request.from).map(|(_, peer)| peer);
+                // A newcomer answers quickly, but has few of the blocks that would be given up.
+                let others = others.filter(|peer| !peer.sync.has_shared_within(SHARING_TIMEOUT, cx.now));
                 let measured =
                     others.filter(|peer| !peer.sync.withholding && !peer.sync.body_time.is_zero() && held(peer) >= height);
                 let bytes = peers.get(&request.from)?.sync.expected_bytes(self.body_size);

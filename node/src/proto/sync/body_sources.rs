@@ -76,7 +76,9 @@ impl Synchronizer {
         if cx.now < self.paused_until {
             return;
         }
-        self.replace_stalled(cx, peers);
+        if self.convoy.guide().is_none() {
+            self.replace_stalled(cx, peers);
+        }
         if !self.ledger.wants_bodies(BODY_WINDOW) {
             return;
         }

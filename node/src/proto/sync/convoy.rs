@@ -1,35 +1,33 @@
 //! Lets newcomers that crowd the same source download through each other.
 //!
 //! Nodes that start together request the same blocks at the same time, so none ever has a block that another lacks. To break that tie, a
-//! node picks a *guide* among the newcomers that are level with it, and downloads only from that one. It's the one with the next lower
+//! node picks a *guide* among the newcomers that have come as far, and downloads only from that one. It's the one with the next lower
 //! id, so they line up without negotiating, and each uploads the chain once. The first has the source to itself.
 //!
-//! A guide may be slow or dishonest, and the crowded line may be the node's own. So the node keeps a guide only while that is clearly
-//! faster than downloading alone, and waits longer after each one that wasn't.
+//! A guide may be slow or dishonest, so the node keeps it only while it's about as fast as the sources were. Demanding more would keep
+//! a convoy from forming, because nobody gains much until most have joined. If the sources then prove faster, the next try waits.
 
 use super::Synchronizer;
 use crate::chain::Header;
 use crate::proto::context::Context;
-use crate::proto::limits::{SHARING, STEADY_LAG, WINDOW_SLACK};
+use crate::proto::limits::{SHARING, SHARING_TIMEOUT, STEADY_LAG, WINDOW_SLACK};
 use crate::proto::peers::{Peer, Peers};
 use crate::proto::{ConnectionId, Time};
 use std::time::Duration;
 
-/// For how long the node measures its rate without a guide, and the least number of blocks in any measurement.
+/// For how long the node measures its sources, and the least number of blocks in that measurement.
 const SAMPLE: Duration = Duration::from_secs(2);
 const SAMPLE_BLOCKS: u32 = 2;
-/// For how long it measures its rate with one. The first blocks take seconds to pass through a long convoy.
+/// For how long it measures a guide. The first blocks take seconds to pass through a long convoy.
 const TRIAL: Duration = Duration::from_secs(6);
 /// A download that ends sooner isn't worth a trial.
 const SHORTEST_DOWNLOAD: Duration = Duration::from_secs(20);
-/// The rate that a guide has to reach, in percent of that without one.
-const REQUIRED_PERCENT: u128 = 125;
-/// For how long a guide may have nothing to offer. It's well below the time after which a download counts as stalled.
-const LONGEST_WAIT: Duration = Duration::from_secs(4);
-/// Time after which the node measures its rate without a guide again, because the crowd may have left.
-const TERM: Duration = Duration::from_secs(60);
-/// The pause after a guide has failed, which grows by this factor with each further one.
-const FIRST_PAUSE: Duration = Duration::from_secs(8);
+/// The rate that a guide has to reach, in percent of that of the sources.
+const REQUIRED_PERCENT: u128 = 85;
+/// Time after which the node measures its sources again, because the crowd may have left.
+const TERM: Duration = Duration::from_secs(120);
+/// The pause after a guide was too slow, which grows by this factor with each further one.
+const FIRST_PAUSE: Duration = Duration::from_secs(4);
 const PAUSE_FACTOR: u32 = 4;
 
 /// The requested bodies that have arrived after a first one.
@@ -37,6 +35,7 @@ const PAUSE_FACTOR: u32 = 4;
 struct Tally {
     since: Time,
     blocks: u32,
+    /// Those from the guide, or without one, from the peers that aren't newcomers.
     bytes: usize,
 }
 
@@ -58,14 +57,14 @@ struct Guide {
     required_rate: u128,
     trial: Duration,
     until: Time,
-    /// When the node last had a request pending.
-    busy_at: Time,
 }
 
 #[derive(Default)]
 pub(super) struct Convoy {
     tally: Option<Tally>,
     guide: Option<Guide>,
+    /// The rate of the last guide, until it is compared with the sources.
+    rejected_rate: Option<u128>,
     pause: Duration,
     next_try: Time,
 }
@@ -76,30 +75,29 @@ impl Convoy {
     }
 
     /// A requested body has arrived.
-    pub(super) fn count(&mut self, from: ConnectionId, bytes: usize, now: Time) {
+    pub(super) fn count(&mut self, from: ConnectionId, peer: &Peer, bytes: usize, now: Time) {
         if let Some(guide) = self.guide.as_mut().filter(|guide| guide.connection != from && guide.left_over > 0) {
             guide.left_over -= 1;
             self.tally = None;
         }
 
-        match &mut self.tally {
-            Some(tally) => {
-                tally.blocks = tally.blocks.saturating_add(1);
-                tally.bytes = tally.bytes.saturating_add(bytes);
-            }
-            None => self.tally = Some(Tally::new(now)),
+        let is_measured = match self.guide() {
+            Some(guide) => guide == from,
+            None => !peer.sync.has_shared_within(SHARING_TIMEOUT, now),
+        };
+        let Some(tally) = &mut self.tally else {
+            self.tally = Some(Tally::new(now));
+            return;
+        };
+        tally.blocks = tally.blocks.saturating_add(1);
+        if is_measured {
+            tally.bytes = tally.bytes.saturating_add(bytes);
         }
     }
 
     fn leave_guide(&mut self) {
         self.guide = None;
         self.tally = None;
-    }
-
-    fn reject_guide(&mut self, now: Time) {
-        self.leave_guide();
-        self.pause = self.pause.saturating_mul(PAUSE_FACTOR).max(FIRST_PAUSE);
-        self.next_try = now + self.pause;
     }
 }
 
@@ -117,7 +115,7 @@ impl Synchronizer {
         }
     }
 
-    pub(super) fn update_convoy(&mut self, cx: &Context, peers: &Peers) {
+    pub(super) fn update_convoy(&mut self, cx: &Context, peers: &mut Peers) {
         if !self.is_catching_up() {
             self.convoy.leave_guide();
         } else if self.convoy.guide.is_some() {
@@ -128,50 +126,62 @@ impl Synchronizer {
     }
 
     fn choose_guide(&mut self, cx: &Context, peers: &Peers) {
-        let Some(tally) = self.convoy.tally else { return };
+        let convoy = &mut self.convoy;
+        let Some(tally) = convoy.tally else { return };
         let time = cx.now.since(tally.since);
         if time < SAMPLE || tally.blocks < SAMPLE_BLOCKS {
             return;
         }
-        self.convoy.tally = Some(Tally::new(cx.now));
+        convoy.tally = Some(Tally::new(cx.now));
+
+        let required_rate = tally.rate(cx.now) * REQUIRED_PERCENT / 100;
+        if convoy.rejected_rate.take().is_some_and(|rate| rate < required_rate) {
+            convoy.pause = convoy.pause.saturating_mul(PAUSE_FACTOR).max(FIRST_PAUSE);
+            convoy.next_try = cx.now + convoy.pause;
+        }
 
         let height = self.ledger.height();
         let missing = u32::try_from(self.target_height(cx, peers) - height).unwrap_or(u32::MAX);
         let time_per_block = time / tally.blocks;
         let is_long = time_per_block.saturating_mul(missing) >= SHORTEST_DOWNLOAD;
-        if cx.now < self.convoy.next_try || !is_long || !peers.values().any(is_crowded) {
+        if cx.now < self.convoy.next_try || required_rate == 0 || !is_long || !peers.values().any(is_crowded) {
             return;
         }
 
+        let least_height = height.saturating_sub(2 * u64::from(tally.blocks));
         let newcomers = peers.ready().filter(|(_, peer)| peer.sync.has_shared_within(time + SHARING, cx.now));
-        let level = newcomers.filter(|(_, peer)| peer.sync.height.abs_diff(height) <= 2 * u64::from(tally.blocks));
-        let before = level.filter(|(_, peer)| peer.id < cx.id && !peer.sync.withholding);
-        self.convoy.guide = before.max_by_key(|(_, peer)| peer.id).map(|(connection, _)| Guide {
+        let able = newcomers.filter(|(_, peer)| peer.sync.height >= least_height && !peer.sync.has_failed_as_guide);
+        let next_lower = able.filter(|(_, peer)| peer.id < cx.id).max_by_key(|(_, peer)| peer.id);
+        self.convoy.guide = next_lower.map(|(connection, _)| Guide {
             connection: *connection,
             left_over: self.requests.len(),
-            required_rate: tally.rate(cx.now) * REQUIRED_PERCENT / 100,
+            required_rate,
             trial: TRIAL.max(time_per_block * SAMPLE_BLOCKS),
             until: cx.now + TERM,
-            busy_at: cx.now,
         });
     }
 
-    fn judge_guide(&mut self, cx: &Context, peers: &Peers) {
+    fn judge_guide(&mut self, cx: &Context, peers: &mut Peers) {
         let convoy = &mut self.convoy;
-        let (Some(guide), Some(tally)) = (&mut convoy.guide, convoy.tally) else { return };
-        if !self.requests.is_empty() {
-            guide.busy_at = cx.now;
-        }
+        let (Some(guide), Some(tally)) = (&convoy.guide, convoy.tally) else { return };
+        let peer = peers.get_mut(&guide.connection).filter(|peer| peer.is_ready());
 
-        let is_reliable = peers.get(&guide.connection).is_some_and(|peer| peer.is_ready() && !peer.sync.withholding);
-        if !is_reliable || cx.now.since(guide.busy_at) >= LONGEST_WAIT {
-            return convoy.reject_guide(cx.now);
-        }
-        if cx.now.since(tally.since) < guide.trial {
+        // A trial of large blocks is long, and the download must not come to count as stalled.
+        let is_starved = self.requests.is_empty() && cx.now.since(self.last_progress) >= TRIAL;
+        let is_useless = peer.is_none() || is_starved;
+        if !is_useless && cx.now.since(tally.since) < guide.trial {
             return;
         }
-        if tally.rate(cx.now) < guide.required_rate {
-            return convoy.reject_guide(cx.now);
+
+        let rate = tally.rate(cx.now);
+        if is_useless || rate < guide.required_rate {
+            // One that had nothing more to send may only have been waiting for its own guide.
+            if let Some(peer) = peer {
+                peer.sync.has_failed_as_guide =
+                    peer.sync.height > self.ledger.height() + u64::from(tally.blocks) && is_slow(peer);
+            }
+            convoy.rejected_rate = Some(rate);
+            return convoy.leave_guide();
         }
 
         convoy.pause = Duration::ZERO;
@@ -182,8 +192,12 @@ impl Synchronizer {
     }
 }
 
+fn is_slow(peer: &Peer) -> bool {
+    peer.sync.withholding || is_crowded(peer)
+}
+
 /// Whether a peer's answers wait in a queue. Otherwise a larger window speeds them up, and a guide can't.
 fn is_crowded(peer: &Peer) -> bool {
     let Some(trip) = peer.probes.idle_trip else { return false };
-    !peer.sync.bodies.is_empty() && peer.sync.body_time > trip + (trip + WINDOW_SLACK) / 2
+    peer.sync.body_time > trip + (trip + WINDOW_SLACK) / 2
 }
