@@ -3,6 +3,8 @@
 use crate::util::Rate;
 use std::time::Duration;
 
+/// Default timeout of a connection attempt on loopback, where a live peer answers at once.
+pub(super) const LOOPBACK_CONNECT: Duration = Duration::from_secs(1);
 /// Timeout of a transport's whole handshake: three messages over the slowest link in use. A longer `Timing::handshake`
 /// replaces it.
 pub const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(3);

@@ -313,7 +313,7 @@ pub enum SyncMode {
 /// Intervals and deadlines.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Timing {
-    /// Timeout of a TCP connection attempt.
+    /// Timeout of a TCP connection attempt. The default is shortened to a second for loopback addresses.
     pub connect: Duration,
     /// Timeout of the handshake; on sockets, it includes the transport's handshake.
     pub handshake: Duration,
@@ -365,8 +365,8 @@ pub struct Timing {
 impl Timing {
     /// For loopback and presets.
     pub const LAB: Self = Self {
-        // Loopback and simulated links answer in milliseconds.
-        connect: Duration::from_secs(1),
+        // A round trip by satellite can exceed a second, and a lost first packet is sent again after one (RFC 6298).
+        connect: Duration::from_secs(3),
         handshake: Duration::from_secs(3),
         frame: Duration::from_secs(10),
         stalled: Duration::from_secs(10),
@@ -396,7 +396,6 @@ impl Timing {
 
     /// For the Internet, where traffic costs more.
     pub const PUBLIC: Self = Self {
-        // The first packet may be lost and is sent again after a second (RFC 6298).
         connect: Duration::from_secs(3),
         handshake: Duration::from_secs(3),
         frame: Duration::from_secs(10),

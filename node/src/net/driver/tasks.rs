@@ -5,13 +5,13 @@ use crate::net::carrier::Incoming;
 use crate::net::connection::Connection;
 use crate::net::connection_handle::ConnectionHandle;
 use crate::net::inbox::Item;
-use crate::net::limits::{HANDSHAKE_TIMEOUT, PENDING_DIALS, PENDING_LOOKUPS};
+use crate::net::limits::{HANDSHAKE_TIMEOUT, LOOPBACK_CONNECT, PENDING_DIALS, PENDING_LOOKUPS};
 use crate::net::listener::Accepted;
 use crate::net::pending_inbound::PendingSlot;
 use crate::net::port_mapping::MappingRequest;
 use crate::net::secure::{SecureError, Secured, Transport, secure_until};
 use crate::net::stream::Stream;
-use crate::proto::{ConnectionId, DialError, Direction, Event, Input, MessageStep};
+use crate::proto::{ConnectionId, DialError, Direction, Event, Input, MessageStep, Timing};
 use crate::wire::{Message, encode};
 use std::io;
 use std::net::SocketAddr;
@@ -164,11 +164,11 @@ impl Shared {
         }
         let began = Instant::now();
         let (stream, secured) = self.dial_tcp(address, from_port).await?;
-        self.apply_link(stream, secured, began).await
+        self.apply_link(stream, secured, address, began).await
     }
 
     async fn dial_tcp(&self, address: SocketAddr, from_port: Option<Direction>) -> Result<(Stream, Secured), DialError> {
-        let deadline = self.pause.deadline(self.timing.connect);
+        let deadline = self.pause.deadline(connect_timeout(&self.timing, address));
         let mut stream = tokio::select! {
             biased;
             connected = self.carrier.connect(address, from_port) => connected.map_err(|error| dial_error(&error))?,
@@ -185,7 +185,7 @@ impl Shared {
         let deadline = self.pause.deadline(self.transport_timeout());
         // UDP does not say why nothing answers, so the node asks over TCP when an answer is late.
         let explained = async {
-            self.pause.deadline(self.timing.connect).passed().await;
+            self.pause.deadline(connect_timeout(&self.timing, address)).passed().await;
             let error = self.dial_tcp(address, None).await.err().unwrap_or(DialError::TimedOut);
             if !matches!(error, DialError::Refused | DialError::Incompatible(_)) {
                 deadline.passed().await;
@@ -197,15 +197,21 @@ impl Shared {
             connected = endpoints.connect(address) => connected.map_err(handshake_error)?,
             error = explained => return Err(error),
         };
-        self.apply_link(stream, secured, began).await
+        self.apply_link(stream, secured, address, began).await
     }
 
     /// Gives a dialed connection the conditions of its link.
-    async fn apply_link(&self, stream: Stream, secured: Secured, began: Instant) -> Result<SecuredStream, DialError> {
+    async fn apply_link(
+        &self,
+        stream: Stream,
+        secured: Secured,
+        address: SocketAddr,
+        began: Instant,
+    ) -> Result<SecuredStream, DialError> {
         let Some(handle) = self.links.connect(secured.peer) else {
             // The link is cut, which is known only now that the peer is. Without an answer, the dial would have timed out.
             drop(stream);
-            tokio::time::sleep_until(began + self.timing.connect).await;
+            tokio::time::sleep_until(began + connect_timeout(&self.timing, address)).await;
             return Err(DialError::TimedOut);
         };
         Ok((stream, secured, handle))
@@ -234,6 +240,11 @@ impl Shared {
     }
 }
 
+fn connect_timeout(timing: &Timing, address: SocketAddr) -> Duration {
+    let is_default = timing.connect == Timing::LAB.connect;
+    if is_default && address.ip().to_canonical().is_loopback() { LOOPBACK_CONNECT } else { timing.connect }
+}
+
 fn handshake_error(error: SecureError) -> DialError {
     match error {
         SecureError::TimedOut => DialError::TimedOut,
@@ -250,5 +261,20 @@ fn dial_error(error: &io::Error) -> DialError {
         io::ErrorKind::TimedOut => DialError::TimedOut,
         io::ErrorKind::ConnectionReset => DialError::ConnectionReset,
         _ => DialError::Failed(error.to_string()),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_the_default_timeout_is_shorter_on_loopback() {
+        let chosen = Timing { connect: Duration::from_secs(2), ..Timing::LAB };
+        for (address, seconds) in [("127.0.0.1:1", 1), ("[::1]:1", 1), ("[::ffff:127.0.0.1]:1", 1), ("192.0.2.1:1", 3)] {
+            let address = address.parse().unwrap();
+            assert_eq!(connect_timeout(&Timing::LAB, address), Duration::from_secs(seconds), "{address}");
+            assert_eq!(connect_timeout(&chosen, address), chosen.connect, "{address}");
+        }
     }
 }

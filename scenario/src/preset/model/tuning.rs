@@ -191,7 +191,7 @@ pub struct Discovery {
 #[serde(default)]
 pub struct Timing {
     /// Connection timeout.
-    #[schemars(extend("x-default" = "1s, or 3s with the public profile"))]
+    #[schemars(extend("x-default" = "3s, or 1s on loopback"))]
     #[schemars(schema_with = "duration", extend("minimum" = 0.01))]
     pub connect: Option<Duration>,
     /// Handshake timeout.
