@@ -438,7 +438,7 @@ pub const REQUEST_ADJUSTMENT: u64 = 3;
 /// Least interval between templates with new transactions.
 pub const TEMPLATE_RENEWAL: Duration = Duration::from_secs(1);
 /// Old blocks that a node collects for one commit. Each commit rewrites whole pages, however small its blocks are.
-pub(super) const COLLECTED_BLOCKS: usize = 1_024;
+pub(super) const COLLECTED_BLOCKS: usize = 4_096;
 /// The same limit in bytes.
 pub(super) const COLLECTED_BYTES: usize = 1 << 20;
 /// How long it collects them at most. After a crash, it downloads these blocks again.

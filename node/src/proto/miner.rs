@@ -280,7 +280,7 @@ impl Miner {
 
     /// A block joined the main chain, or is validated for a protocol. Reports it once if this node mined it, and returns whether it did.
     pub(super) fn report_own(&mut self, cx: &mut Context, ledger: &Ledger, block: &Block) -> bool {
-        let id = block.id();
+        let id = ledger.id_of(&block.header);
         let is_own = self.unreported.remove(&id);
         if is_own {
             cx.event(Event::block_mined(ledger.spec(), block));

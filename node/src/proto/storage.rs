@@ -64,7 +64,7 @@ impl Storage {
     }
 
     /// The collected blocks and then `blocks`, which all await the store's confirmation from now on.
-    fn hand_over(&mut self, cx: &mut Context, blocks: &[Arc<Block>]) -> Vec<Arc<Block>> {
+    fn hand_over(&mut self, cx: &mut Context, ledger: &Ledger, blocks: &[Arc<Block>]) -> Vec<Arc<Block>> {
         let mut all = Vec::new();
         if let Some(collected) = self.collected.take() {
             cx.timers.cancel(collected.due, Timer::Store);
@@ -72,12 +72,12 @@ impl Storage {
         }
 
         all.extend_from_slice(blocks);
-        self.unconfirmed.extend(all.iter().map(|block| ((block.header.height, block.id()), block.clone())));
+        self.unconfirmed.extend(all.iter().map(|block| ((block.header.height, ledger.id_of(&block.header)), block.clone())));
         all
     }
 
     pub(super) fn store(&mut self, cx: &mut Context, ledger: &Ledger, blocks: &[Arc<Block>]) {
-        let blocks = self.hand_over(cx, blocks);
+        let blocks = self.hand_over(cx, ledger, blocks);
         if let Some(error) = &self.error {
             // Without another warning.
             cx.failures.insert(Failure::STORE.into(), self.problem(error));
@@ -92,7 +92,7 @@ impl Storage {
         self.has_new_headers = true;
         self.lacks_headers = true;
         // Even while the store fails. In one batch with the older blocks that follow, it would remove them.
-        let collected = self.hand_over(cx, &[]);
+        let collected = self.hand_over(cx, ledger, &[]);
         self.write(cx, ledger, collected);
     }
 
@@ -172,7 +172,7 @@ impl Storage {
 
     /// Stores all unconfirmed blocks again.
     pub(super) fn store_unconfirmed(&mut self, cx: &mut Context, ledger: &Ledger) {
-        self.hand_over(cx, &[]);
+        self.hand_over(cx, ledger, &[]);
         if !self.is_complete() {
             self.write(cx, ledger, self.unconfirmed.values().cloned().collect());
         }

@@ -110,8 +110,9 @@ impl Bodies {
         if status == BodyStatus::Stored { self.max_bytes / 2 } else { self.max_bytes }
     }
 
-    /// Bodies to evict until an eighth of each limit is free. `eviction` gets the block and the number of later insertions.
-    pub(super) fn select_evictions(&mut self, eviction: impl Fn(Index, u64) -> Eviction) -> Vec<Index> {
+    /// Removes bodies until an eighth of each limit is free, and returns their blocks. `eviction` gets the block and the number of later
+    /// insertions.
+    pub(super) fn evict(&mut self, eviction: impl Fn(Index, u64) -> Eviction) -> Vec<Index> {
         let mut evicted = Vec::new();
         let inserted = self.inserted;
         let max_blocks = self.max_blocks - self.max_blocks / 8;
@@ -120,20 +121,26 @@ impl Bodies {
                 continue;
             }
             let max_bytes = self.byte_limit(status) / 8 * 7;
-            let Usage { mut blocks, mut bytes, .. } = self.usage[status as usize];
-            self.usage[status as usize].next_eviction = inserted + self.bodies.len() as u64 / 16;
+            let usage = &mut self.usage[status as usize];
+            usage.next_eviction = inserted + self.bodies.len() as u64 / 16;
             let bodies = self.bodies.iter().filter(|(_, body)| body.status == status);
             let candidates =
                 bodies.filter_map(|(index, body)| Some((eviction(*index, inserted - body.number)?, *index, body.block.size())));
             let mut candidates: Vec<_> = candidates.collect();
             candidates.shared_sort();
-            let selected = candidates.into_iter().rev().take_while(|(_, _, size)| {
-                let exceeded = blocks > max_blocks || bytes > max_bytes;
-                (blocks, bytes) = (blocks - 1, bytes - size);
-                exceeded
-            });
-            evicted.extend(selected.map(|(_, index, _)| index));
+            for (_, index, size) in candidates.into_iter().rev() {
+                if usage.blocks <= max_blocks && usage.bytes <= max_bytes {
+                    break;
+                }
+                usage.blocks -= 1;
+                usage.bytes -= size;
+                evicted.push(index);
+            }
         }
+
+        // In one pass, because removing a single body moves all later ones.
+        evicted.shared_sort();
+        self.bodies.retain(|index, _| evicted.binary_search(index).is_err());
         evicted
     }
 

@@ -48,6 +48,7 @@ use requests::Requests;
 use snapshot::States;
 use std::cmp::Reverse;
 use std::collections::{BTreeSet, VecDeque};
+use std::ops::Range;
 use std::sync::Arc;
 use tree::{Chain, GENESIS, Index, Tree};
 
@@ -179,6 +180,8 @@ pub struct Ledger {
     loads: BTreeSet<Index>,
     /// The block that is being validated.
     job: Option<Index>,
+    /// The blocks that an earlier job has offered for validation in advance.
+    offered: Range<Index>,
     /// All blocks of the main chain from this height on are in memory or in the store, except for `lost` ones.
     first_block: u64,
     /// Validated blocks that the store should have, but doesn't.
@@ -219,6 +222,7 @@ impl Ledger {
             bodies: Bodies::new(MAX_BODIES, MAX_BODY_BYTES),
             loads: BTreeSet::new(),
             job: None,
+            offered: 0..0,
             first_block: 1,
             lost: BTreeSet::new(),
             header_limit: UNVALIDATED_HEADERS,
@@ -257,6 +261,13 @@ impl Ledger {
     /// The header with this id.
     pub fn header(&self, id: &BlockId) -> Option<&Header> {
         self.tree.find(id).map(|index| &self.tree.get(index).header)
+    }
+
+    /// The id of a header. Looking for it at its height is much faster than hashing it.
+    pub(crate) fn id_of(&self, header: &Header) -> BlockId {
+        let index = self.main.at(header.height).or_else(|| self.paths.iter().next()?.at_height(&self.tree, header.height));
+        let known = index.map(|index| self.tree.get(index)).filter(|entry| entry.header == *header);
+        known.map_or_else(|| header.id(), |entry| entry.id)
     }
 
     /// The blocks on any branch whose [short id](BlockId::short) is this number, in the order of their arrival.

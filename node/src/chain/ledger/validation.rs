@@ -137,7 +137,13 @@ impl Ledger {
             let (block, parent_state) = (Arc::clone(block), self.states.get(entry.parent)?.clone());
             let (spec, id, check_signatures) = (Arc::clone(&self.spec), entry.id, !entry.validated);
             self.job = Some(first);
-            let following = self.following(&blocks[1..]);
+
+            // Listing the same blocks again would take longer than validating an empty one.
+            let is_offered = block.transactions.is_empty() && self.offered.contains(&first);
+            let following = if is_offered { Vec::new() } else { self.following(&blocks[1..]) };
+            if !following.is_empty() {
+                self.offered = blocks[1]..blocks[following.len()] + 1;
+            }
             return Some(Need::Validate(ValidationJob { spec, block, id, parent_state, check_signatures, following }));
         }
         self.load(blocks)
@@ -282,8 +288,8 @@ impl Ledger {
                 None => Some((true, age)),
             }
         };
-        for index in bodies.select_evictions(eviction) {
-            self.drop_body(index);
+        for index in bodies.evict(eviction) {
+            self.tree.update(index, |entry| entry.in_memory = false);
         }
     }
 }

@@ -20,7 +20,8 @@ use super::block_requests::BlockRequests;
 use super::context::Context;
 use super::discovery::Discovery;
 use super::limits::{
-    BANS, INBOUND_QUERIES, MAINTENANCE, MEMPOOL_EXPIRY_CHECK, MINING_LAG, OWN_PAUSE, QUERY_CONNECTIONS, USER_CONNECTIONS,
+    BANS, COLLECTED_BLOCKS, INBOUND_QUERIES, MAINTENANCE, MEMPOOL_EXPIRY_CHECK, MINING_LAG, OWN_PAUSE, QUERY_CONNECTIONS,
+    USER_CONNECTIONS,
 };
 use super::miner::{Conditions, Miner};
 use super::payments::Payments;
@@ -445,7 +446,7 @@ impl State {
         let sizes = [
             ("unvalidated headers", self.sync.ledger.unvalidated_headers(), self.sync.ledger.header_limit()),
             // The ledger does not remove bodies each time that it gets one.
-            ("bodies in memory", self.sync.ledger.bodies_in_memory(), 2 * MAX_BODIES * 9 / 8),
+            ("bodies in memory", self.sync.ledger.bodies_in_memory(), 2 * MAX_BODIES * 9 / 8 + COLLECTED_BLOCKS),
             ("transactions in the mempool", self.mempool.len(), POOL_TRANSACTIONS),
             ("connections", self.peers.iter().len(), connections),
             ("bans of node ids", banned_peers, BANS),

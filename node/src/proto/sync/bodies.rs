@@ -51,7 +51,7 @@ impl Synchronizer {
         block: &Arc<Block>,
         answer: bool,
     ) {
-        let id = block.id();
+        let id = self.ledger.id_of(&block.header);
         let is_sought = self.search.includes(&id);
         if is_sought {
             self.on_sought(cx, id, &block.header);
