@@ -162,7 +162,7 @@ pub struct SyncStatus {
     pub percent: u64,
     /// 0 if the speed is unknown: before two batches of blocks have arrived, and while none arrive.
     pub blocks_per_second: f64,
-    /// Estimated seconds until the target is reached.
+    /// Estimated seconds until the target is reached, once the speed is steady.
     pub seconds_left: Option<u64>,
     /// Whether the peers have dropped the blocks that the node needs next. `problems` says what helps.
     #[serde(default)]

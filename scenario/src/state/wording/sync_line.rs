@@ -37,11 +37,13 @@ impl SyncLine<'_> {
         let mut text = format!("{}%", self.percent());
         if matches!(self.phase, SyncPhase::Blocks | SyncPhase::Validating)
             && let Some(rate) = self.progress.rate(now)
-            && let Some(left) = self.progress.eta(now, self.target.saturating_sub(self.height))
         {
-            let left = format_duration(Duration::from_secs(left.as_secs().max(1)));
             let decimals = usize::from(rate < 10.0);
-            text.push_str(&format!(", {rate:.decimals$} blocks/s, {left} left"));
+            text.push_str(&format!(", {rate:.decimals$} blocks/s"));
+            if let Some(left) = self.progress.eta(now, self.target.saturating_sub(self.height)) {
+                let left = format_duration(Duration::from_secs(left.as_secs().max(1)));
+                text.push_str(&format!(", {left} left"));
+            }
         }
         text
     }

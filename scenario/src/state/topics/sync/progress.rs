@@ -4,9 +4,11 @@
 //! speed is measured from one rise to the next. It is unknown before the second rise, and once the next one is overdue.
 //!
 //! The time left would swing with that speed. It goes by a longer average instead, and follows even that only once it has clearly changed.
+//! A download starts slowly, so there is no time left until that average has settled.
 
 use crate::state::limits::{
-    ESTIMATE_SMOOTHING, ESTIMATE_TOLERANCE, SYNC_SAMPLE, SYNC_SMOOTHING, SYNC_STALL, SYNC_STALL_BLOCKS, SYNC_STALL_PAUSES,
+    ESTIMATE_EVIDENCE, ESTIMATE_OUTRUN, ESTIMATE_REACH, ESTIMATE_SMOOTHING, ESTIMATE_TOLERANCE, SYNC_SAMPLE, SYNC_SMOOTHING,
+    SYNC_STALL, SYNC_STALL_BLOCKS, SYNC_STALL_PAUSES,
 };
 use crate::state::topics::time::RunTime;
 use crate::values::format;
@@ -35,6 +37,25 @@ struct Pace {
     average: f64,
     /// The average when it last changed clearly.
     held: f64,
+    /// Since when it has been steady. Once that has lasted long enough, a change no longer resets it, or the time left would flicker.
+    #[serde(default)]
+    steady_since: RunTime,
+}
+
+impl Pace {
+    fn new(average: f64, at: RunTime) -> Self {
+        Self { average, held: average, steady_since: at }
+    }
+
+    fn follow(self, average: f64, previous_reading: RunTime, at: RunTime) -> Self {
+        if (self.held / ESTIMATE_TOLERANCE..=self.held * ESTIMATE_TOLERANCE).contains(&average) {
+            return Self { average, ..self };
+        }
+
+        let (shortest, _) = ESTIMATE_EVIDENCE;
+        let has_settled = previous_reading.since(self.steady_since) >= shortest;
+        Self::new(average, if has_settled { self.steady_since } else { at })
+    }
 }
 
 impl Progress {
@@ -66,9 +87,7 @@ impl Progress {
         self.rate = Some(smooth(self.rate, SYNC_SMOOTHING));
 
         let average = smooth(self.pace.map(|pace| pace.average), ESTIMATE_SMOOTHING);
-        let is_close = |held: &f64| (held / ESTIMATE_TOLERANCE..=held * ESTIMATE_TOLERANCE).contains(&average);
-        let held = self.pace.map(|pace| pace.held).filter(is_close).unwrap_or(average);
-        self.pace = Some(Pace { average, held });
+        self.pace = Some(self.pace.map_or(Pace::new(average, at), |pace| pace.follow(average, last, at)));
     }
 
     /// The next reading counts as the first.
@@ -87,11 +106,15 @@ impl Progress {
         (!has_stalled).then_some(rate)
     }
 
-    /// Estimated time for the missing blocks; `None` without a rate, and at less than a block in 20 seconds.
+    /// Estimated time for the missing blocks; `None` without a steady rate, and at less than a block in 20 seconds.
     pub(crate) fn eta(&self, now: RunTime, missing: u64) -> Option<Duration> {
         let rate = self.rate(now).filter(|rate| *rate >= 0.05)?;
-        let pace = self.pace.map_or(rate, |pace| pace.held);
-        Duration::try_from_secs_f64(missing as f64 / pace).ok().map(format::round_estimate)
+        let pace = self.pace.filter(|pace| rate < pace.held * ESTIMATE_OUTRUN)?;
+        let left = Duration::try_from_secs_f64(missing as f64 / pace.held).ok()?;
+
+        let (shortest, longest) = ESTIMATE_EVIDENCE;
+        let is_steady = self.last.0.since(pace.steady_since) >= (left / ESTIMATE_REACH).clamp(shortest, longest);
+        is_steady.then(|| format::round_estimate(left))
     }
 }
 
@@ -122,13 +145,25 @@ mod tests {
     fn time_left_does_not_swing_with_the_speed() {
         let estimates = estimates(|second| if second % 10 < 5 { 60 } else { 140 });
         assert!(estimates[20..].is_sorted_by(|earlier, later| earlier >= later), "{estimates:?}");
-        assert!((80..=120).contains(&estimates[100]), "{estimates:?}");
+        assert!((80..=120).contains(&estimates[estimates.len() - 100]), "{estimates:?}");
+    }
+
+    #[test]
+    fn time_left_waits_for_the_speed_to_settle() {
+        let estimates = estimates(|second| (1 << second.min(10)).min(400));
+        assert!(estimates.len() >= 30, "{estimates:?}");
+        assert!(estimates.iter().all(|left| *left <= 90), "{estimates:?}");
+    }
+
+    #[test]
+    fn slow_start_does_not_promise_most_of_an_hour() {
+        let estimates = estimates(|second| if second <= 8 { 7 } else { 3_000 });
+        assert!(estimates.iter().all(|left| *left <= 30), "{estimates:?}");
     }
 
     #[test]
     fn time_left_follows_a_lasting_change() {
         let estimates = estimates(|second| if second < 50 { 200 } else { 20 });
-        // After 250 s, 6,000 blocks are missing.
-        assert!((240..=360).contains(&estimates[248]), "{estimates:?}");
+        assert!((240..=360).contains(&estimates[estimates.len() - 300]), "{estimates:?}");
     }
 }

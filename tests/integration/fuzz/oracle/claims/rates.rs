@@ -11,6 +11,11 @@ use std::time::Duration;
 const SECONDS: u32 = 5;
 /// By then, a steady download has delivered at least three batches.
 const WARM_UP: Duration = Duration::from_secs(7);
+/// The time left appears a few batches later, once they have confirmed the speed.
+const ESTIMATE_DELAY: Duration = Duration::from_secs(20);
+/// It ignores small changes of the speed, and is rounded by up to this many seconds even near the end.
+const ESTIMATE_ERROR: f64 = 0.5;
+const ESTIMATE_ROUNDING: f64 = 5.0;
 /// The share by which a smoothed speed may differ from the mean, because the first batch has another size than the rest.
 const SMOOTHING_ERROR: f64 = 0.1;
 
@@ -73,8 +78,16 @@ fn steady_speed(exam: &mut Examination<'_>, Subject { index, shown, .. }: Subjec
     let before_last_batch = truth.tape(index).blocks.partition_point(|at| *at + SAMPLE < last);
     let real = before_last_batch as f64 / last.since(first).as_secs_f64();
     let speed = shown.sync.blocks_per_second;
-    let is_true = (speed / real - 1.0).abs() <= SMOOTHING_ERROR && shown.sync.eta.is_some();
+    let is_true = (speed / real - 1.0).abs() <= SMOOTHING_ERROR;
     exam.expect(Claim::SteadySpeed, is_true, || format!("n{index} shows {speed} blocks/s instead of {real}"));
+
+    let left = shown.missing_blocks() as f64 / real;
+    let eta = shown.sync.eta;
+    let is_true = match eta {
+        Some(eta) => (eta.as_secs_f64() - left).abs() <= left * ESTIMATE_ERROR + ESTIMATE_ROUNDING,
+        None => truth.now().since(first) < ESTIMATE_DELAY,
+    };
+    exam.expect(Claim::SteadySpeed, is_true, || format!("n{index} shows {eta:?} left instead of {left} s"));
 }
 
 /// An address has worked for as long as the node there was a peer, whichever side had dialed.

@@ -136,6 +136,9 @@ fn speed(exam: &mut Examination<'_>, Subject { index, shown, .. }: Subject<'_>) 
     }
 
     let blocks = &truth.tape(index).blocks;
+    let is_too_early = sync.eta.is_some() && blocks.first().is_none_or(|first| truth.now().since(*first) < 3 * SAMPLE);
+    exam.expect(Claim::Speed, !is_too_early, || format!("n{index} shows {:?} left right after its first block", sync.eta));
+
     let in_quarter = |start: &Time| blocks.iter().filter(|at| (*start..=*start + SAMPLE / 4).contains(at)).count();
     let recent = truth.tape(index).blocks_since(truth.ago(STALL_NOTICED));
     let is_true = recent > 0
