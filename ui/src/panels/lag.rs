@@ -2,7 +2,7 @@
 
 use crate::canvas::layout;
 use crate::canvas::line_writer::width;
-use crate::state::RenderContext;
+use crate::state::{RenderContext, UiState};
 use crate::widgets::area_chart::{self, Side};
 use ratatui::layout::Rect;
 use rumormill_scenario::state::limits::LAG_HISTORY;
@@ -20,6 +20,13 @@ pub(super) fn along_time_axis(ctx: &RenderContext<'_>, node: &Node, columns: u32
     (0..columns).rev().filter_map(highest).collect()
 }
 
+/// Whether the chart of the selected node would show more than a flat line.
+pub(crate) fn has_lagged(ui: &UiState) -> bool {
+    let now = ui.snapshot.clock.elapsed;
+    let highest = ui.sync_details.get(&ui.node).and_then(|details| details.highest_lag(now.saturating_sub(LAG_HISTORY), now));
+    highest.is_some_and(|lag| lag > 0)
+}
+
 pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, node: &Node) {
     let theme = ctx.theme;
     let title =
@@ -28,7 +35,7 @@ pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, node: &Node) {
     let note = ctx.join([now, Some(format!("last {} minutes", LAG_HISTORY.as_secs() / 60))]);
     let inside = layout::inset(ctx.frame(area, &title, &note));
 
-    let Some(highest) = along_time_axis(ctx, node, 1).pop() else { return ctx.placeholder(inside, "not measured") };
+    let highest = along_time_axis(ctx, node, 1).pop().unwrap_or(0);
     let scale = highest.max(MIN_SCALE);
     let top = format::exact(scale);
     let (axis, chart) = layout::left(inside, width(&top) as u16 + 1);

@@ -63,6 +63,10 @@ impl View for SyncPage {
         }
     }
 
+    fn has_panel(&self, ui: &UiState, panel: Panel) -> bool {
+        panel != LAG || lag::has_lagged(ui)
+    }
+
     fn step(&mut self, ui: &mut UiState, by: isize) {
         match ui.focus() {
             BLOCKS => self.blocks.step(by, ui),
@@ -135,11 +139,16 @@ impl View for SyncPage {
     fn areas(&self, ctx: &RenderContext<'_>, area: Rect) -> Vec<(Panel, Rect)> {
         let size = Size::of(ctx.buf.area);
         let table_rows = |count: usize| rows(count.max(1), size.border_rows() + 1);
+        let has_lagged = lag::has_lagged(ctx.ui);
         if !ctx.ui.here().one_node {
             let (nodes, rest) = layout::top(area, table_rows(ctx.expected_nodes()));
             if rest.height < MIN_CHART {
                 return vec![(LIST, area)];
             }
+            if !has_lagged {
+                return vec![(LIST, nodes), (BLOCKS, rest)];
+            }
+
             let block_rows = layout::share(area.height, 36);
             let has_blocks = size == Size::Full && rest.height >= block_rows + MIN_CHART;
             let (blocks, lag) = layout::top(rest, if has_blocks { block_rows } else { 0 });
@@ -147,7 +156,7 @@ impl View for SyncPage {
         }
 
         let wanted = table_rows(ctx.ui.peer_room.rows() + 1).max(layout::share(area.height, 50));
-        let has_chart = area.height >= MIN_BLOCKS + MIN_CHART;
+        let has_chart = has_lagged && area.height >= MIN_BLOCKS + MIN_CHART;
         let (middle, lag) = layout::top(area, if has_chart { wanted.min(area.height - MIN_CHART) } else { area.height });
         let (blocks, sources) = layout::left(middle, layout::share(middle.width, 52));
         // Without frames, a gap keeps the two apart.

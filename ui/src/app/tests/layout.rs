@@ -14,7 +14,9 @@ fn panels(app: &mut App) -> Vec<(ViewId, (u16, u16), Vec<Rect>)> {
     for (view, screen) in views.into_iter().flat_map(|view| SCREENS.map(|screen| (view, screen))) {
         open_with_all_nodes(app, view);
         drawn(app, screen.0, screen.1);
-        let areas = app.hits.iter().filter(|(_, hit)| matches!(hit, Hit::Panel(_)));
+        // The chart of the lag comes and goes below the Sync view's table.
+        let still = if view == ViewId::Sync && !app.ui.here().one_node { 1 } else { usize::MAX };
+        let areas = app.hits.iter().filter(|(_, hit)| matches!(hit, Hit::Panel(_))).take(still);
         panels.push((app.ui.view(), screen, areas.map(|(area, _)| *area).collect()));
     }
     panels

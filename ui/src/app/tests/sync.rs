@@ -15,7 +15,7 @@ title = "A slow line"
 about = "A newcomer downloads 400 blocks."
 engine = "simulation"
 seed = 1
-duration = "1m"
+duration = "3m"
 
 [nodes]
 count = 5
@@ -42,7 +42,7 @@ const LATE: u32 = 5;
 
 /// The run at one of the moments that the tests look at. It is played once, because mining its chain takes seconds.
 fn after(seconds: u64) -> RunSnapshot {
-    static MOMENTS: LazyLock<BTreeMap<u64, RunSnapshot>> = LazyLock::new(|| play(&[3, 18, 40]));
+    static MOMENTS: LazyLock<BTreeMap<u64, RunSnapshot>> = LazyLock::new(|| play(&[3, 18, 40, 160]));
     MOMENTS[&seconds].clone()
 }
 
@@ -116,4 +116,14 @@ fn view_shows_the_last_catch_up_once_nothing_is_missing() {
 
     press(&mut app, "G\n");
     assert_shows(&mut app, &["Last caught up", "400 blocks in 2", "Last catch-up", "is behind", "█"]);
+}
+
+#[test]
+fn chart_of_the_lag_appears_only_while_it_has_something_to_show() {
+    let shows_chart = |snapshot, keys| text(&drawn(&mut sync_view(snapshot, keys), 130, 40)).contains("last 2 minutes");
+    assert!(shows_chart(after(40), "5G"));
+    assert!(!shows_chart(after(40), "5"), "this node was never behind");
+    assert!(!shows_chart(after(40), "5\n"));
+
+    assert!(!shows_chart(after(160), "5G"), "its download was too long ago");
 }
