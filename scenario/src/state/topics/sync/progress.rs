@@ -37,7 +37,7 @@ struct Pace {
     average: f64,
     /// The average when it last changed clearly.
     held: f64,
-    /// Since when it has been steady. Once that has lasted long enough, a change no longer resets it, or the time left would flicker.
+    /// Since when it has been steady. Once that has lasted long enough, only a leap resets it, or the time left would flicker.
     #[serde(default)]
     steady_since: RunTime,
 }
@@ -53,7 +53,7 @@ impl Pace {
         }
 
         let (shortest, _) = ESTIMATE_EVIDENCE;
-        let has_settled = previous_reading.since(self.steady_since) >= shortest;
+        let has_settled = previous_reading.since(self.steady_since) >= shortest && average < self.held * ESTIMATE_OUTRUN;
         Self::new(average, if has_settled { self.steady_since } else { at })
     }
 }
