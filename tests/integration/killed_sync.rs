@@ -62,7 +62,8 @@ fn kill_while_synchronizing(kills: u32) {
     let mut height = 0;
     for kill in 0..kills {
         let node = nodes.start(&all);
-        std::thread::sleep(Duration::from_millis(random.random_range(0..150)));
+        // Long enough for some kills to hit a commit, for which the node collects blocks for half a second.
+        std::thread::sleep(Duration::from_millis(random.random_range(0..900)));
         nodes.kill(node);
         let stored = check(target.path());
         assert!(stored >= height, "kill {kill}: the chain has shrunk from {height} to {stored} blocks");

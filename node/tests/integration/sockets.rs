@@ -11,7 +11,8 @@ use rumormill_node::net::{StartError, Transport};
 use rumormill_node::proto::{
     Config, DialError, Direction, DisconnectReason, Event, Input, NodeBehavior, OutboxStats, Output, State, Time, Timing,
 };
-use rumormill_node::store::{MemoryStore, SharedStore, Store};
+use rumormill_node::store::{Batch, MemoryStore, SharedStore, Store};
+use rumormill_node::testing::chain::{Builder, easy_spec};
 use rumormill_node::testing::nodes::{EventLog, Lab, TIMEOUT, address, config, keys, stop};
 use std::sync::Arc;
 use std::time::Duration;
@@ -43,6 +44,29 @@ async fn new_node_synchronizes_with_a_miner() {
     events.wait_for("the end of the connection", |event| matches!(event, Event::Disconnected { .. })).await;
     assert!(!other.has_stopped());
     stop(other, &events).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn confirmation_covers_the_blocks_that_a_catch_up_has_collected() {
+    let lab = Lab::on(ChainSpec::clone(&easy_spec()), 1);
+    let mut chain = Builder::new(easy_spec());
+    chain.grow(1_000, 1);
+    let mut full = MemoryStore::new();
+    full.commit(&Batch::new(chain.blocks[1..].to_vec(), chain.tip(), chain.state.clone())).unwrap();
+    let (builder, source_events) = lab.node(1, config(&[], false));
+    let source = builder.store(Box::new(full)).spawn().await.unwrap();
+
+    let mut limited = config(&[address(&source)], false);
+    limited.sync.bandwidth = Some(10_000);
+    let store = shared_store();
+    let (builder, events) = lab.node(2, limited);
+    let node = builder.store(store.clone()).spawn().await.unwrap();
+    events.reaches_height(2).await;
+
+    assert!(node.confirm_stored().await.unwrap());
+    assert!(store.block(&chain.blocks[2].id()).unwrap().is_some());
+    stop(node, &events).await;
+    stop(source, &source_events).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -150,3 +150,129 @@ fn most_waiting(peer: &Peer) -> usize {
         QUEUED_REQUESTS
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::chain::Stored;
+    use crate::proto::limits::{OUTBOX_AGE, UNCONFIRMED_BYTES};
+    use crate::proto::testing::Fixture;
+    use crate::proto::{Config, Direction};
+    use crate::testing::chain::{Builder, easy_spec};
+
+    const PEER: ConnectionId = ConnectionId(1);
+    const OLDER_PEER: ConnectionId = ConnectionId(2);
+
+    /// A node with one block, which is only in its store.
+    struct Server {
+        fixture: Fixture,
+        relay: Relay,
+        ledger: Ledger,
+        block: Arc<Block>,
+    }
+
+    #[derive(Default)]
+    struct Answers {
+        blocks: usize,
+        declined: usize,
+        last_marker: Option<u64>,
+    }
+
+    impl Server {
+        fn new(block_padding: usize) -> Self {
+            let mut fixture = Fixture::new(Config::default());
+            fixture.cx.block_padding = block_padding;
+            fixture.add_peer(1, Direction::Inbound);
+            fixture.add_peer(2, Direction::Inbound);
+            fixture.peers.get_mut(&PEER).unwrap().capabilities = Capabilities::QUEUED_BLOCKS;
+
+            let mut chain = Builder::new(easy_spec());
+            let block = chain.mine(Vec::new(), 1);
+            let ledger = Ledger::restore(easy_spec(), Stored::new(vec![block.header], block.id(), chain.state)).unwrap();
+            Self { relay: Relay::new(&fixture.cx.config, fixture.cx.now), fixture, ledger, block }
+        }
+
+        fn request(&mut self, from: ConnectionId, count: usize) {
+            for _ in 0..count {
+                self.relay.on_get_block(&mut self.fixture.cx, &mut self.fixture.peers, &self.ledger, from, self.block.id());
+            }
+        }
+
+        /// Completes the pending reads, and returns their number.
+        fn read(&mut self) -> usize {
+            let Fixture { cx, peers } = &mut self.fixture;
+            let requests: Vec<_> = self.relay.loads.keys().copied().collect();
+            for request in &requests {
+                self.relay.on_loaded(cx, peers, &self.ledger, *request, &[(self.block.id(), Some(Arc::clone(&self.block)))]);
+            }
+            requests.len()
+        }
+
+        fn pong(&mut self, nonce: u64) {
+            self.relay.on_pong(&mut self.fixture.cx, &mut self.fixture.peers, &self.ledger, PEER, nonce);
+        }
+
+        fn answers(&mut self, to: ConnectionId) -> Answers {
+            self.read();
+            let mut answers = Answers::default();
+            for message in self.fixture.take_sent(to) {
+                match &*message {
+                    Message::Block { .. } => answers.blocks += 1,
+                    Message::NotFound { ids } => answers.declined += ids.len(),
+                    Message::Ping { nonce, .. } => answers.last_marker = Some(*nonce),
+                    other => panic!("{other:?}"),
+                }
+            }
+            answers
+        }
+    }
+
+    #[test]
+    fn greedy_peer_gets_one_read_at_a_time_and_a_limited_queue() {
+        for (greedy, modest) in [(PEER, OLDER_PEER), (OLDER_PEER, PEER)] {
+            let mut server = Server::new(0);
+            server.request(greedy, QUEUED_REQUESTS + 1);
+            server.request(modest, 1);
+            assert_eq!(server.read(), 2);
+            assert_eq!(server.answers(modest).blocks, 1);
+
+            let answers = server.answers(greedy);
+            assert_eq!(answers.blocks, QUEUED_REQUESTS);
+            assert_eq!(answers.declined, 1);
+        }
+    }
+
+    #[test]
+    fn huge_blocks_wait_for_a_pong_and_the_surplus_is_declined() {
+        let mut server = Server::new(UNCONFIRMED_BYTES / 6);
+        server.request(PEER, 100);
+        let answers = server.answers(PEER);
+        assert_eq!(answers.blocks, 5);
+        assert_eq!(answers.declined, 100 - 5 - KEPT_REQUESTS);
+
+        server.pong(answers.last_marker.unwrap());
+        assert_eq!(server.answers(PEER).blocks, KEPT_REQUESTS);
+    }
+
+    #[test]
+    fn lost_marker_expires() {
+        let mut server = Server::new(UNCONFIRMED_BYTES);
+        server.request(PEER, 2);
+        assert_eq!(server.answers(PEER).blocks, 1);
+        server.pong(u64::MAX);
+        assert_eq!(server.answers(PEER).blocks, 0);
+
+        server.fixture.cx.now = server.fixture.cx.now + OUTBOX_AGE;
+        server.pong(u64::MAX);
+        assert_eq!(server.answers(PEER).blocks, 1);
+    }
+
+    #[test]
+    fn older_peer_needs_to_confirm_nothing() {
+        let mut server = Server::new(UNCONFIRMED_BYTES);
+        server.request(OLDER_PEER, LOADS_PER_PEER);
+        let answers = server.answers(OLDER_PEER);
+        assert_eq!(answers.blocks, LOADS_PER_PEER);
+        assert_eq!(answers.last_marker, None);
+    }
+}

@@ -1,10 +1,10 @@
 use super::*;
 use crate::chain::{Connected, Header};
-use crate::proto::limits::{BODIES_PER_PEER, OUTBOX_BYTES, SYNC_REPORT};
+use crate::proto::limits::{BODIES_PER_PEER, OUTBOX_BYTES, SYNC_REPORT, WINDOW_GROWTH};
 use crate::proto::testing::{Fixture, peer_keys};
 use crate::proto::{CloseReason, Config, Contribution, Direction, DisconnectReason, Event, Misbehavior, PeerDownloads};
 use crate::testing::chain::{Builder, easy_spec, pay};
-use crate::wire::Message;
+use crate::wire::{Capabilities, Message};
 use std::collections::BTreeSet;
 
 fn fixture() -> (Fixture, Synchronizer, Vec<Arc<Block>>) {
@@ -167,14 +167,33 @@ fn downloads_are_reported_until_they_end() {
     assert_eq!(downloads(&mut fixture), [], "not more often than the progress");
     fixture.cx.now = fixture.cx.now + SYNC_REPORT;
     sync.schedule(&mut fixture.cx, &mut fixture.peers);
-    let most = BODIES_PER_PEER as u64;
-    let full = |connection| PeerDownloads { connection, requested: BODIES_PER_PEER, window: BODIES_PER_PEER };
-    let (requested, downloaded) = (vec![(1, 2), (4, most + 1)], vec![(3, 3)]);
-    assert_eq!(downloads(&mut fixture), [Event::Downloads { peers: peers.map(full).to_vec(), requested, downloaded }]);
+    let grown = BODIES_PER_PEER + WINDOW_GROWTH;
+    let windows = [(peers[0], grown), (peers[1], BODIES_PER_PEER)];
+    let full = windows.map(|(connection, window)| PeerDownloads { connection, requested: window, window });
+    let (requested, downloaded) = (vec![(1, 2), (4, grown as u64 + 1)], vec![(3, 3)]);
+    assert_eq!(downloads(&mut fixture), [Event::Downloads { peers: full.to_vec(), requested, downloaded }]);
     for peer in peers {
         close(&mut fixture, &mut sync, peer);
     }
     fixture.cx.now = fixture.cx.now + SYNC_REPORT;
     sync.schedule(&mut fixture.cx, &mut fixture.peers);
     assert_eq!(downloads(&mut fixture), []);
+}
+
+#[test]
+fn declined_requests_are_repeated_after_the_next_answer() {
+    let (mut fixture, mut sync, blocks) = fixture();
+    let peer = add_peer(&mut fixture, 1, 1);
+    fixture.peers.get_mut(&peer).unwrap().capabilities = Capabilities::QUEUED_BLOCKS;
+    sync.on_headers(&mut fixture.cx, &mut fixture.peers, peer, false, &headers(&blocks));
+
+    let first = requested(&mut fixture, peer);
+    for id in &first[1..] {
+        sync.on_not_found(&mut fixture.cx, &mut fixture.peers, peer, *id);
+    }
+    sync.schedule(&mut fixture.cx, &mut fixture.peers);
+    assert_eq!(requested(&mut fixture, peer), []);
+
+    sync.on_block(&mut fixture.cx, &mut fixture.peers, peer, &blocks[0], true);
+    assert_eq!(requested(&mut fixture, peer), first[1..3]);
 }

@@ -13,6 +13,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 mod answers;
+mod batches;
 mod catch_up;
 mod claims;
 mod clocks;
@@ -234,9 +235,9 @@ fn headers(blocks: &[Arc<Block>], answer: bool) -> Message {
 #[test]
 fn bodies_follow_headers_and_their_sender_is_rewarded() {
     let mut test = TestNode::new(Config::default());
-    let blocks = chain_of(&test, 20);
+    let blocks = chain_of(&test, 45);
     test.connect(1);
-    let hello = test.hello(1, 20, 21);
+    let hello = test.hello(1, 45, 46);
     test.receive(1, Message::Handshake { hello });
     let asked = test.take_sent(1);
     assert!(asked.iter().any(|message| matches!(&**message, Message::GetHeaders { .. })), "{asked:?}");
@@ -254,7 +255,7 @@ fn bodies_follow_headers_and_their_sender_is_rewarded() {
         if wanted.is_empty() {
             break;
         }
-        assert!(wanted.len() <= limits::BODIES_PER_PEER);
+        assert!(wanted.len() <= limits::LOADS_PER_PEER);
         // In reverse order, so that they wait for each other.
         for id in wanted.iter().rev() {
             let block = blocks.iter().find(|block| block.id() == *id).unwrap();
@@ -262,10 +263,10 @@ fn bodies_follow_headers_and_their_sender_is_rewarded() {
             delivered += 1;
         }
     }
-    assert_eq!(delivered, 20, "each body is requested once");
-    assert_eq!(test.tip(), blocks[19].id());
+    assert_eq!(delivered, 45, "each body is requested once");
+    assert_eq!(test.tip(), blocks[44].id());
     assert_eq!(test.stored, blocks.iter().map(|block| block.id()).collect::<Vec<_>>());
-    assert_eq!(test.reputation(1), 20 * 200);
+    assert_eq!(test.reputation(1), 45 * 200);
 }
 
 #[test]

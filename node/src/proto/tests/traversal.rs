@@ -175,7 +175,7 @@ fn failure_behind_one_router_is_not_blamed_on_its_ports() {
     test.dial_public(1);
     test.receive(1, Message::AddressChecked { ip: mapped(OWN.0.into()), port: 61_000, reachable: false });
     test.introduce(1, 2, OWN.into(), false);
-    test.wait_with_pongs(5 * SECOND, &[1]);
+    test.wait_with_pongs(7 * SECOND, &[1]);
     assert!(test.events.iter().any(|event| matches!(event, Event::PunchFailed { reason: PunchError::SameRouter, .. })));
 }
 

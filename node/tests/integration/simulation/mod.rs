@@ -11,6 +11,7 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 mod addresses;
+mod crowds;
 mod discovery;
 mod dishonest;
 mod downloads;
@@ -33,6 +34,7 @@ mod traffic;
 mod transactions;
 mod uploads;
 mod waiting;
+mod windows;
 
 const SECOND: Duration = Duration::from_secs(1);
 
