@@ -360,7 +360,7 @@ pub const THROUGHPUT_MEMORY: Duration = Duration::from_secs(16);
 pub const LATE_FACTOR: u32 = 4;
 /// Bodies are requested up to this many blocks above the last validated one.
 pub const BODY_WINDOW: usize = 1_024;
-/// Blocks above the tip that are requested from reliable peers only: two requests to each of eight peers arrive meanwhile.
+/// Blocks above the tip that are requested from reliable peers only, at least: two requests to each of eight peers arrive meanwhile.
 pub const URGENT_BODIES: u64 = 256;
 /// The next block to validate is requested from another peer after this many times the usual time of other peers.
 pub const STALL_FACTOR: u32 = 4;

@@ -7,8 +7,8 @@ use super::body_sources::held_height;
 use crate::chain::BlockId;
 use crate::proto::context::Context;
 use crate::proto::limits::{
-    ANSWER_TIMEOUT, BODIES_PER_PEER, COMPACT_BLOCK_DISTANCE, KNOWN_BLOCKS_PER_PEER, LATE_FACTOR, LONGEST_ANSWER_TIMEOUT,
-    SHARING_TIMEOUT, SMALL_CHUNK, STALL_FACTOR,
+    ANSWER_TIMEOUT, BODIES_PER_PEER, BODY_WINDOW, COMPACT_BLOCK_DISTANCE, KNOWN_BLOCKS_PER_PEER, LATE_FACTOR,
+    LONGEST_ANSWER_TIMEOUT, SHARING_TIMEOUT, SMALL_CHUNK, STALL_FACTOR,
 };
 use crate::proto::peer_data::Sample;
 use crate::proto::peers::{Peer, Peers};
@@ -271,7 +271,7 @@ impl Synchronizer {
                 Some((request.from, request.at, (usual * STALL_FACTOR).max(cx.config.timing.shortest_request_timeout())))
             });
             let Some((connection, at, mut patience)) = next else { return };
-            if cx.now >= at + patience {
+            if cx.now >= at + patience && !self.is_held_up() {
                 // If all lines are slower than before, the other peers are late too.
                 patience = patience.max(self.shortest_wait(cx.now, connection) * STALL_FACTOR);
             }
@@ -289,6 +289,13 @@ impl Synchronizer {
                 self.give_up(cx, peers, id, connection, cx.now.since(at));
             }
         }
+    }
+
+    /// Whether more blocks are missing, but none may be requested before the next one arrives. Then the prompt peers are idle, and only
+    /// the late ones still have requests.
+    fn is_held_up(&self) -> bool {
+        let is_full = self.ledger.best_header().height > self.ledger.height() + BODY_WINDOW as u64;
+        is_full && !self.ledger.wants_bodies(BODY_WINDOW)
     }
 
     /// For how long each of the other peers has sent none of its requested bodies, at least.

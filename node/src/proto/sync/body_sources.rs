@@ -54,6 +54,8 @@ struct Holders {
     sources: Option<Sources>,
     /// The only one that is asked, while the node follows it.
     guide: Option<ConnectionId>,
+    /// Blocks up to this height are validated soon: after at most two windows from each peer.
+    urgent_height: u64,
 }
 
 impl Holders {
@@ -136,7 +138,11 @@ impl Synchronizer {
         let offering = heights.keys().filter_map(|connection| peers.get(connection));
         let sources = (heights.len() > limit).then(|| Sources::new(limit, self.body_size, offering));
         let guide = self.convoy.guide().filter(|_| branch.tip() == self.ledger.best_header());
-        Holders { heights, sources, guide }
+
+        let windows: usize =
+            heights.keys().filter_map(|connection| peers.get(connection)).map(|peer| peer.sync.window(self.body_size)).sum();
+        let urgent_height = self.ledger.height() + URGENT_BODIES.max(2 * windows as u64);
+        Holders { heights, sources, guide, urgent_height }
     }
 
     /// Applies the rules at the top of this file.
@@ -155,7 +161,7 @@ impl Synchronizer {
             !has_refused && (has_branch || peers.get(connection).is_some_and(|peer| peer.sync.knows_block(&id)))
         };
 
-        let is_urgent = height <= self.ledger.tip().height + URGENT_BODIES;
+        let is_urgent = height <= holders.urgent_height;
         let reliable_only =
             is_urgent && holders.heights.keys().any(|connection| is_reliable(peers, connection) && may_have(connection));
         let is_able = |connection: &ConnectionId| {

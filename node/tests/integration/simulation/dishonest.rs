@@ -117,7 +117,7 @@ fn check(seeds: std::ops::Range<u64>) {
         let (honest, _) = join(seed, &chain, false);
         let (mixed, penalized) = join(seed, &chain, true);
         assert!(penalized.iter().all(|peer| *peer >= PEERS), "seed {seed}: honest peers were penalized: {penalized:?}");
-        assert!(mixed * 2 <= honest * 3, "seed {seed}: {mixed:?} instead of {honest:?}");
+        assert!(mixed <= honest + DELAY / 2, "seed {seed}: {mixed:?} instead of {honest:?}");
     }
 }
 
