@@ -40,7 +40,10 @@ impl Synchronizer {
         let lag = if self.is_catching_up() { lag.min(STEADY_LAG) } else { lag };
         let beyond = self.ledger.height().saturating_add(lag);
 
-        let is_proven = self.ledger.best_header().height > beyond && self.receives_blocks(cx.now, peers);
+        // Large blocks are far apart, and nothing arrives while one is being validated, or is on its way to the guide.
+        let is_between_blocks = self.is_catching_up() && (self.ledger.is_validating() || self.convoy.guide().is_some());
+        let is_advancing = is_between_blocks || self.receives_blocks(cx.now, peers);
+        let is_proven = self.ledger.best_header().height > beyond && is_advancing;
         if is_proven || self.most_peers_report_more(cx, peers, beyond) {
             self.line.get_or_insert_with(|| Line::new(cx.now));
         } else {

@@ -18,7 +18,7 @@ use std::time::Duration;
 /// For how long the node measures its sources, and the least number of blocks in that measurement.
 const SAMPLE: Duration = Duration::from_secs(2);
 const SAMPLE_BLOCKS: u32 = 2;
-/// For how long it measures a guide. The first blocks take seconds to pass through a long convoy.
+/// For how long it measures a guide at least. The first blocks take seconds to pass through a long convoy.
 const TRIAL: Duration = Duration::from_secs(6);
 /// A download that ends sooner isn't worth a trial.
 const SHORTEST_DOWNLOAD: Duration = Duration::from_secs(20);
@@ -116,7 +116,7 @@ impl Synchronizer {
     }
 
     pub(super) fn update_convoy(&mut self, cx: &Context, peers: &mut Peers) {
-        if !self.is_catching_up() {
+        if !self.is_catching_up() || self.is_paused {
             self.convoy.leave_guide();
         } else if self.convoy.guide.is_some() {
             self.judge_guide(cx, peers);
@@ -156,7 +156,7 @@ impl Synchronizer {
             connection: *connection,
             left_over: self.requests.len(),
             required_rate,
-            trial: TRIAL.max(time_per_block * SAMPLE_BLOCKS),
+            trial: (time_per_block * SAMPLE_BLOCKS).clamp(TRIAL, TERM / 2),
             until: cx.now + TERM,
         });
     }
@@ -166,8 +166,8 @@ impl Synchronizer {
         let (Some(guide), Some(tally)) = (&convoy.guide, convoy.tally) else { return };
         let peer = peers.get_mut(&guide.connection).filter(|peer| peer.is_ready());
 
-        // A trial of large blocks is long, and the download must not come to count as stalled.
-        let is_starved = self.requests.is_empty() && cx.now.since(self.last_progress) >= TRIAL;
+        // A guide that stops early in a trial may still pass that one.
+        let is_starved = self.requests.is_empty() && cx.now.since(self.last_progress) >= guide.trial;
         let is_useless = peer.is_none() || is_starved;
         if !is_useless && cx.now.since(tally.since) < guide.trial {
             return;

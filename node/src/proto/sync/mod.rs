@@ -179,8 +179,8 @@ impl Synchronizer {
         }
         self.scheduled_at = cx.now;
         self.update_catch_up(cx, peers);
+        self.update_convoy(cx, peers);
         if !self.is_paused {
-            self.update_convoy(cx, peers);
             self.check_gap(cx, peers);
             self.request_best_headers(cx, peers);
             if !self.continue_snapshot(cx, peers) {

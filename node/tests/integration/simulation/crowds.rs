@@ -10,13 +10,17 @@ const UPLOAD: Duration = Duration::from_secs(22);
 
 fn with_uplink(peers: &[usize], uplink: u64) -> Config {
     let bandwidth = Bandwidth { total: Some(uplink), ..Bandwidth::default() };
-    Config { discovery: Discovery::FIXED, bandwidth, ..config(peers, false) }
+    Config { discovery: Discovery::FIXED, bandwidth, max_outbound: 12, ..config(peers, false) }
 }
 
 fn source() -> Net {
-    let (spec, chain) = long_chain(BLOCKS);
+    source_with(BLOCKS, 10_000)
+}
+
+fn source_with(blocks: usize, padding: usize) -> Net {
+    let (spec, chain) = long_chain(blocks);
     let mut net = Net::new(spec, 1);
-    net.sim.set_block_padding(10_000);
+    net.sim.set_block_padding(padding);
     net.sim.run_for(after(&chain));
     net.sim.add(with_uplink(&[], UPLINK), keys(0), stored(&chain)).unwrap();
     net
@@ -49,6 +53,17 @@ fn newcomers_download_through_each_other() {
         assert!(net.sim.run_until(UPLOAD * 2, SECOND, Simulation::agrees), "they joined {interval:?} apart");
         net.assert_no_penalties();
     }
+}
+
+#[test]
+fn newcomers_line_up_even_if_each_block_takes_them_twelve_seconds() {
+    let mut net = source_with(100, 500_000);
+    for _ in 0..12 {
+        join(&mut net, UPLINK);
+    }
+
+    // This chain is five times as large.
+    assert!(net.sim.run_until(UPLOAD * 5 * 3, SECOND, Simulation::agrees));
 }
 
 #[test]
