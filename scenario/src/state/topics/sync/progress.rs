@@ -38,23 +38,24 @@ struct Pace {
     /// The average when it last changed clearly.
     held: f64,
     /// Since when it has been steady. Once that has lasted long enough, only a leap resets it, or the time left would flicker.
-    #[serde(default)]
-    steady_since: RunTime,
+    /// `None` in the histories of earlier releases.
+    steady_since: Option<RunTime>,
 }
 
 impl Pace {
     fn new(average: f64, at: RunTime) -> Self {
-        Self { average, held: average, steady_since: at }
+        Self { average, held: average, steady_since: Some(at) }
     }
 
     fn follow(self, average: f64, previous_reading: RunTime, at: RunTime) -> Self {
+        let Some(steady_since) = self.steady_since else { return Self::new(average, at) };
         if (self.held / ESTIMATE_TOLERANCE..=self.held * ESTIMATE_TOLERANCE).contains(&average) {
             return Self { average, ..self };
         }
 
         let (shortest, _) = ESTIMATE_EVIDENCE;
-        let has_settled = previous_reading.since(self.steady_since) >= shortest && average < self.held * ESTIMATE_OUTRUN;
-        Self::new(average, if has_settled { self.steady_since } else { at })
+        let has_settled = previous_reading.since(steady_since) >= shortest && average < self.held * ESTIMATE_OUTRUN;
+        Self::new(average, if has_settled { steady_since } else { at })
     }
 }
 
@@ -113,7 +114,7 @@ impl Progress {
         let left = Duration::try_from_secs_f64(missing as f64 / pace.held).ok()?;
 
         let (shortest, longest) = ESTIMATE_EVIDENCE;
-        let is_steady = self.last.0.since(pace.steady_since) >= (left / ESTIMATE_REACH).clamp(shortest, longest);
+        let is_steady = self.last.0.since(pace.steady_since?) >= (left / ESTIMATE_REACH).clamp(shortest, longest);
         is_steady.then(|| format::round_estimate(left))
     }
 }
