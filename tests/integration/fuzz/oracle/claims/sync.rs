@@ -65,7 +65,7 @@ fn in_sync(exam: &mut Examination<'_>, subject: Subject<'_>) {
             continue;
         }
 
-        // A peer announces nothing while it downloads, so the node only has its word, and has to say so.
+        // A peer announces only to lower nodes while it downloads, so the node only has its word, and has to say so.
         let is_excused = exam.truth.held_within(Fact::KnowsBetterChain(peer), CATCHING_UP) && !text.contains("in sync");
         let is_true = is_excused || !has_been_better(exam, subject, peer, CATCHING_UP);
         exam.expect(Claim::InSync, is_true, || format!("n{index} says \"{text}\", but n{peer} has long had a better chain"));
