@@ -57,10 +57,14 @@ impl Synchronizer {
     }
 
     /// Whether the chain comes from a peer that is still catching up itself. Reaching that peer's tip doesn't end the download.
-    pub(super) fn follows_newcomer(&self, now: Time, peers: &Peers) -> bool {
+    pub(super) fn follows_newcomer(&self, cx: &Context, peers: &Peers) -> bool {
+        let possible_blocks = cx.clock().saturating_sub(self.ledger.tip().time) / self.ledger.spec().block_time_ms.max(1);
+        if possible_blocks <= cx.config.sync.initial_download || cx.now.since(self.last_progress) >= SHARING_TIMEOUT {
+            return false;
+        }
+
         let mut sources = peers.ready().filter(|(_, peer)| peer.sync.credibility == Credibility::Proved);
-        now.since(self.last_progress) < SHARING_TIMEOUT
-            && sources.any(|(_, peer)| peer.sync.has_shared_within(SHARING_TIMEOUT, now))
+        sources.any(|(_, peer)| peer.sync.has_shared_within(SHARING_TIMEOUT, cx.now))
     }
 
     /// Whether an old block was validated lately, or a large one is on its way.

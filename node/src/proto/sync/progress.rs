@@ -87,7 +87,7 @@ impl Synchronizer {
             let is_following = was_synced && best.height <= self.ledger.tip().height.saturating_add(STEADY_LAG);
             return is_following || self.is_best_branch_withheld(cx.now, peers);
         }
-        if self.height_of_all_peers(cx, peers).is_some() || !was_synced && self.follows_newcomer(cx.now, peers) {
+        if self.height_of_all_peers(cx, peers).is_some() || !was_synced && self.follows_newcomer(cx, peers) {
             return false;
         }
         was_synced && self.checks_claims || !self.awaits_proof(cx, peers)
