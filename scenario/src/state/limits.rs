@@ -137,9 +137,9 @@ pub(super) const ESTIMATE_TOLERANCE: f64 = 1.25;
 /// The shortest and the longest time for which that rate must hold before the time left appears. In between, it's this fraction of the
 /// time left, because a longer forecast needs more evidence.
 pub(super) const ESTIMATE_EVIDENCE: (Duration, Duration) = (Duration::from_secs(3), Duration::from_secs(15));
-pub(super) const ESTIMATE_REACH: u32 = 60;
-/// The time left disappears while the current rate is this many times the one behind it.
-pub(super) const ESTIMATE_OUTRUN: f64 = 2.0;
+pub(super) const ESTIMATE_REACH: u32 = 20;
+/// The time left disappears while the current rate is this many times the one behind it. Pauses for headers explain up to two.
+pub(super) const ESTIMATE_OUTRUN: f64 = 3.0;
 /// For how long the lag of a node is kept.
 pub const LAG_HISTORY: Duration = Duration::from_secs(120);
 /// Peers that are remembered for having sent headers in one synchronization.

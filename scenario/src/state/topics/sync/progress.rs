@@ -37,7 +37,7 @@ struct Pace {
     average: f64,
     /// The average when it last changed clearly.
     held: f64,
-    /// Since when it has been steady. Once that has lasted long enough, only a leap resets it, or the time left would flicker.
+    /// Since when it has been steady. Once the average covers its full time, only a leap resets it, or the time left would flicker.
     /// `None` in the histories of earlier releases.
     steady_since: Option<RunTime>,
 }
@@ -47,14 +47,13 @@ impl Pace {
         Self { average, held: average, steady_since: Some(at) }
     }
 
-    fn follow(self, average: f64, previous_reading: RunTime, at: RunTime) -> Self {
+    fn follow(self, average: f64, elapsed: Duration, at: RunTime) -> Self {
         let Some(steady_since) = self.steady_since else { return Self::new(average, at) };
         if (self.held / ESTIMATE_TOLERANCE..=self.held * ESTIMATE_TOLERANCE).contains(&average) {
             return Self { average, ..self };
         }
 
-        let (shortest, _) = ESTIMATE_EVIDENCE;
-        let has_settled = previous_reading.since(steady_since) >= shortest && average < self.held * ESTIMATE_OUTRUN;
+        let has_settled = elapsed >= ESTIMATE_SMOOTHING && average < self.held * ESTIMATE_OUTRUN;
         Self::new(average, if has_settled { steady_since } else { at })
     }
 }
@@ -88,7 +87,7 @@ impl Progress {
         self.rate = Some(smooth(self.rate, SYNC_SMOOTHING));
 
         let average = smooth(self.pace.map(|pace| pace.average), ESTIMATE_SMOOTHING);
-        self.pace = Some(self.pace.map_or(Pace::new(average, at), |pace| pace.follow(average, last, at)));
+        self.pace = Some(self.pace.map_or(Pace::new(average, at), |pace| pace.follow(average, elapsed, at)));
     }
 
     /// The next reading counts as the first.
@@ -160,6 +159,17 @@ mod tests {
     fn slow_start_does_not_promise_most_of_an_hour() {
         let estimates = estimates(|second| if second <= 8 { 7 } else { 3_000 });
         assert!(estimates.iter().all(|left| *left <= 30), "{estimates:?}");
+    }
+
+    #[test]
+    fn pauses_for_headers_do_not_make_the_time_left_flicker() {
+        let mut progress = Progress::new(at(0), 0);
+        let mut height = 0;
+        for second in (1..200).filter(|second| second % 20 < 10) {
+            height += 200;
+            progress.update(at(second), height);
+            assert!(second < 60 || progress.eta(at(second), 30_000 - height).is_some(), "after {second} s");
+        }
     }
 
     #[test]

@@ -12,7 +12,7 @@ const SECONDS: u32 = 5;
 /// By then, a steady download has delivered at least three batches.
 const WARM_UP: Duration = Duration::from_secs(7);
 /// The time left appears a few batches later, once they have confirmed the speed.
-const ESTIMATE_DELAY: Duration = Duration::from_secs(20);
+const ESTIMATE_DELAY: Duration = Duration::from_secs(25);
 /// It ignores small changes of the speed, and is rounded by up to this many seconds even near the end.
 const ESTIMATE_ERROR: f64 = 0.5;
 const ESTIMATE_ROUNDING: f64 = 5.0;
