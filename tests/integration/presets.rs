@@ -16,11 +16,11 @@ const CALM_AFTER_CHAOS: &str = "expect = [{ what = 'connected', at_least = 2, fr
 
 /// These notice a change that alters what the nodes do, or when. If yours is meant to, pin the new hashes in the same commit.
 const TRACE_HASHES: [(&str, &str); 5] = [
-    ("hello", "295ed7ef16e8a42a2cfdfda7a400ea29bf94c31fba20e4b4a5447f218eecc9d7"),
-    ("partition-heal", "a3d1e636f36c76b5ec9569aeada092a5f52344369f0fb8568420c79d0169534b"),
-    ("double-spend", "bb5e9ede4d5a4064fd94b7c26e22af32383efa0ccc67318dcd6e61cc037c3816"),
-    ("churn", "226068d2218c0c0b23a9fc2fc141fe47b527774fe0c6f68648a0068a736622b0"),
-    ("chaos", "b196cab06a48002a16ac5975886bdf8de8c639b9ff8ce223bf5f400ce2277f8c"),
+    ("hello", "3b972b0a6f014dcaf6b2fd34616ce26ba7bede60e82a179d121a25e3f992edb0"),
+    ("partition-heal", "8c17dfe1c699a3d91d2fb485f427fd62b50e89f124b5e46126f2f270a33b0472"),
+    ("double-spend", "92f61297fbf7fa80583161cfe5c1ded7b7d4b5f2b5fdd6c92bd24364cc2c5645"),
+    ("churn", "17ce122046f143ef493e17ab32b5ee68e36bf7298a8f41b3715a2903b331baab"),
+    ("chaos", "3fb0bec57da6be5f5ebf55838adb833fc26abae7f2146c32d4b2ed6d29db00d2"),
 ];
 
 /// Other math libraries give other runs.
