@@ -168,7 +168,7 @@ impl Synchronizer {
 
         // A guide that stops early in a trial may still pass that one.
         let is_starved = self.requests.is_empty() && cx.now.since(self.last_progress) >= guide.trial;
-        let is_useless = peer.is_none() || is_starved;
+        let is_useless = peer.as_ref().is_none_or(|peer| peer.sync.withholding) || is_starved;
         if !is_useless && cx.now.since(tally.since) < guide.trial {
             return;
         }
