@@ -4,8 +4,8 @@
 //!
 //! 1. The peer must have a free slot, may have the block, and has not refused it lately. The node's line must have room for it; see `line`.
 //! 2. A block that is validated soon goes to a peer that withheld its last one only if no other peer may have it.
-//! 3. Of these peers, the one with the most room in its window, weighted by its health, gets the request, which spreads the load. Of equal ones,
-//!    the fastest does if the line has no room for all, and otherwise the oldest connection.
+//! 3. Of these peers, the one with the most room in its window, weighted by its health, gets the request, which spreads the load.
+//!    Of equal ones, the fastest does if the line has no room for all, and otherwise the oldest connection.
 //!
 //! While the node has a guide, it asks no other peer for the best branch; see `convoy`.
 
