@@ -1,6 +1,8 @@
 """Joins two network namespaces with a line that delays every packet, including those of TCP's handshake.
 
-Usage: delay.py SECONDS DEVICE DEVICE. It creates both devices, which can then be moved. Unlike netem, that works on any kernel with TUN.
+Usage: delay.py SECONDS DEVICE DEVICE
+
+It creates both devices, which can then be moved. Unlike netem, that works on any kernel with TUN.
 """
 
 import asyncio
