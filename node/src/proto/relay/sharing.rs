@@ -26,7 +26,11 @@ impl Relay {
 
     pub(crate) fn on_share_timer(&mut self, cx: &mut Context, peers: &mut Peers, ledger: &Ledger) {
         self.is_sharing_due = false;
-        let Some(&tip) = ledger.header(&ledger.tip().id).filter(|_| ledger.has_branches()) else { return };
+        if !ledger.has_branches() {
+            // The catch-up has ended, and its last block was announced like any new one.
+            return;
+        }
+        let Some(&tip) = ledger.header(&ledger.tip().id) else { return };
 
         let mut receivers = Vec::new();
         for (connection, peer) in peers.iter_mut() {

@@ -137,7 +137,9 @@ impl Synchronizer {
         let limit = self.most_sources();
         let offering = heights.keys().filter_map(|connection| peers.get(connection));
         let sources = (heights.len() > limit).then(|| Sources::new(limit, self.body_size, offering));
-        let guide = self.convoy.guide().filter(|_| branch.tip() == self.ledger.best_header());
+
+        let is_best = branch.tip() == self.ledger.best_header();
+        let guide = if is_best { self.convoy.guide() } else { None };
 
         let windows: usize =
             heights.keys().filter_map(|connection| peers.get(connection)).map(|peer| peer.sync.window(self.body_size)).sum();

@@ -44,8 +44,7 @@ impl Tally {
         Self { since, blocks: 0, bytes: 0 }
     }
 
-    /// Bytes per second.
-    fn rate(self, now: Time) -> u128 {
+    fn bytes_per_second(self, now: Time) -> u128 {
         self.bytes as u128 * 1_000 / now.since(self.since).as_millis().max(1)
     }
 }
@@ -134,7 +133,7 @@ impl Synchronizer {
         }
         convoy.tally = Some(Tally::new(cx.now));
 
-        let required_rate = tally.rate(cx.now) * REQUIRED_PERCENT / 100;
+        let required_rate = tally.bytes_per_second(cx.now) * REQUIRED_PERCENT / 100;
         if convoy.rejected_rate.take().is_some_and(|rate| rate < required_rate) {
             convoy.pause = convoy.pause.saturating_mul(PAUSE_FACTOR).max(FIRST_PAUSE);
             convoy.next_try = cx.now + convoy.pause;
@@ -173,7 +172,7 @@ impl Synchronizer {
             return;
         }
 
-        let rate = tally.rate(cx.now);
+        let rate = tally.bytes_per_second(cx.now);
         if is_useless || rate < guide.required_rate {
             // One that had nothing more to send may only have been waiting for its own guide.
             if let Some(peer) = peer {

@@ -170,7 +170,8 @@ fn downloads_are_reported_until_they_end() {
     let grown = BODIES_PER_PEER + WINDOW_GROWTH;
     let windows = [(peers[0], grown), (peers[1], BODIES_PER_PEER)];
     let full = windows.map(|(connection, window)| PeerDownloads { connection, requested: window, window });
-    let (requested, downloaded) = (vec![(1, 2), (4, grown as u64 + 1)], vec![(3, 3)]);
+    let requested = vec![(1, 2), (4, grown as u64 + 1)];
+    let downloaded = vec![(3, 3)];
     assert_eq!(downloads(&mut fixture), [Event::Downloads { peers: full.to_vec(), requested, downloaded }]);
     for peer in peers {
         close(&mut fixture, &mut sync, peer);

@@ -38,6 +38,10 @@ fn guide_and_follower() -> [usize; 2] {
     if keys(1).node_id() < keys(2).node_id() { [1, 2] } else { [2, 1] }
 }
 
+fn times_synced(net: &Net, heights: std::ops::Range<u64>) -> usize {
+    net.count(|event| matches!(event, Event::Sync { phase: SyncPhase::Synced, height, .. } if heights.contains(height)))
+}
+
 fn has_chain(sim: &Simulation, node: usize) -> bool {
     sim.node(node).unwrap().ledger().tip().height == BLOCKS as u64
 }
@@ -75,12 +79,9 @@ fn node_behind_a_newcomer_downloads_meanwhile_and_is_synced_only_at_the_end() {
     assert!(net.sim.run_until(UPLOAD + 4 * SECOND, SECOND, Simulation::agrees));
     net.sim.run_for(5 * SECOND);
 
-    let synced = |heights: std::ops::Range<u64>| {
-        net.count(|event| matches!(event, Event::Sync { phase: SyncPhase::Synced, height, .. } if heights.contains(height)))
-    };
     let near_the_end = BLOCKS as u64 - INITIAL_DOWNLOAD;
-    assert_eq!(synced(1..near_the_end), 0);
-    assert!(synced(near_the_end..u64::MAX) >= 3);
+    assert_eq!(times_synced(&net, 1..near_the_end), 0);
+    assert!(times_synced(&net, near_the_end..u64::MAX) >= 3);
 }
 
 #[test]
