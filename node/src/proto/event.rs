@@ -644,6 +644,11 @@ pub enum Event {
         /// What it does, as a preset calls that behavior; `None`: it is honest again.
         behavior: Option<String>,
     },
+    /// A cluster has had this node forgive a peer that the user had made misbehave. Its reputation starts again at 0.
+    Pardoned {
+        /// The peer that was forgiven.
+        peer: NodeId,
+    },
 }
 
 fn is_zero<T: Default + PartialEq>(value: &T) -> bool {

@@ -1,7 +1,9 @@
 //! Inputs and outputs of the state machine.
 
-use super::{ConnectionId, Counters, DialError, Direction, DisconnectReason, Event, HostPeer, Mining, Time};
-use crate::chain::{AccountId, Block, BlockId, MiningJob, NodeId, Transaction, TransactionError, ValidationJob, Verdict};
+use super::{ConnectionId, Counters, DialError, Direction, DisconnectReason, Event, HostPeer, Mining, SubmitError, Time};
+use crate::chain::{
+    AccountId, Block, BlockId, Hash256, MiningJob, NodeId, Transaction, TransactionError, ValidationJob, Verdict,
+};
 use crate::store::{Batch, SavedAddresses};
 use crate::wire::{Message, Priority, WireError};
 use std::borrow::Cow;
@@ -393,3 +395,19 @@ pub type EventSink = Arc<dyn Fn(NodeEvent) + Send + Sync>;
 
 /// Decides whether an event is reported. It is called from the node's own thread.
 pub type EventFilter = Arc<dyn Fn(&NodeEvent) -> bool + Send + Sync>;
+
+impl Output {
+    /// The id of the payment or message that a command has just created, or why there is none.
+    pub(crate) fn originated(outputs: &[Self]) -> Result<Option<Hash256>, SubmitError> {
+        for output in outputs {
+            let Self::Event(event) = output else { continue };
+            if let Event::Published { id, from: None, .. } = event {
+                return Ok(Some(*id));
+            }
+            if let Some((id, result)) = event.submission() {
+                return result.map(|()| Some(Hash256(id.0)));
+            }
+        }
+        Ok(None)
+    }
+}

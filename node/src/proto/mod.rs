@@ -77,7 +77,7 @@ pub use reason::{
     ReputationReason, Requested, SubmitError,
 };
 pub use scope::{canonical, host, host_name};
-pub use state::{BehaviorWrapper, NodeBehavior, State};
+pub use state::{BehaviorWrapper, NodeBehavior, Order, State};
 pub use time::Time;
 pub use value::{ProtocolValue, ValueError};
 

@@ -10,9 +10,10 @@ use super::queue::{Numbers, Queue, RemoteEvent, SimEvent};
 use super::worker::Worker;
 use super::world::{Genesis, World};
 use crate::capture::{Capture, Scope};
-use crate::chain::{KeyPair, Ledger, MiningJob, ProtocolData, StoredPayments};
+use crate::chain::{Hash256, KeyPair, Ledger, MiningJob, ProtocolData, StoredPayments};
 use crate::proto::{
-    Bandwidth, BehaviorWrapper, Command, Config, ConnectionId, Counters, Input, NodeBehavior, Pacer, State, Time,
+    Bandwidth, BehaviorWrapper, Command, Config, ConnectionId, Counters, Input, NodeBehavior, Order, Output, Pacer, State,
+    SubmitError, Time,
 };
 use crate::small_map::SmallMap;
 use crate::store::{SavedAddresses, Store, StoreError};
@@ -65,7 +66,7 @@ pub(super) struct Host {
     stored_ledger: Option<Box<Ledger>>,
     paused_since: Option<Time>,
     /// Inputs that wait while it is paused, in order.
-    backlog: Vec<Input>,
+    backlog: Vec<Waiting>,
     /// What the node captures from its next start on.
     pub(super) capture_scope: Option<Box<Scope>>,
     pub(super) capture: Option<Box<Capture>>,
@@ -73,6 +74,12 @@ pub(super) struct Host {
     pub(super) delivered: u64,
     /// The hash of everything sent, delivered, started and killed, with its time and in order.
     pub(super) trace: FixedHasher,
+}
+
+/// What has arrived for a paused node.
+enum Waiting {
+    Input(Input),
+    Order(Order),
 }
 
 impl Host {
@@ -189,8 +196,11 @@ impl Host {
             self.miner.postpone(cx.now.since(since));
         }
         self.block_due = if paused { Time::MAX } else { self.miner.due() };
-        for input in std::mem::take(&mut self.backlog) {
-            self.handle(input, cx);
+        for waiting in std::mem::take(&mut self.backlog) {
+            match waiting {
+                Waiting::Input(input) => self.handle(input, cx),
+                Waiting::Order(order) => self.obey(order, cx),
+            }
         }
         self.update_deadline(cx.now);
     }
@@ -226,6 +236,7 @@ impl Host {
         cx.now = time;
         let input = match event {
             SimEvent::Command(command) => Some(Input::Command(*command)),
+            SimEvent::Order(order) => return self.obey(*order, cx),
             SimEvent::Dial(connection) => return self.on_dial(connection, cx),
             SimEvent::Dialed { connection, syn } => return self.on_dialed(connection, syn, cx),
             SimEvent::Accepted { connection, by } => self.on_accepted(connection, by, cx),
@@ -253,7 +264,7 @@ impl Host {
             if let (Some(capture), Input::Connected { .. }) = (&mut self.capture, &input) {
                 capture.on_input(cx.now, &input);
             }
-            return self.backlog.push(input);
+            return self.backlog.push(Waiting::Input(input));
         }
         let Some(node) = &mut self.node else { return };
         if let Some(capture) = &mut self.capture {
@@ -262,6 +273,31 @@ impl Host {
         let mut outputs = std::mem::take(&mut cx.worker.outputs);
         node.handle(cx.now, input, &mut outputs);
         self.execute_all(outputs, cx);
+    }
+
+    fn obey(&mut self, order: Order, cx: &mut Context<'_>) {
+        if self.paused_since.is_some() {
+            return self.backlog.push(Waiting::Order(order));
+        }
+        let Some(node) = &mut self.node else { return };
+
+        let mut outputs = std::mem::take(&mut cx.worker.outputs);
+        node.obey(cx.now, order, &mut outputs);
+        self.execute_all(outputs, cx);
+    }
+
+    pub(super) fn originate(&mut self, command: Command, cx: &mut Context<'_>) -> Result<Option<Hash256>, SubmitError> {
+        if self.paused_since.is_some() {
+            self.handle(Input::Command(command), cx);
+            return Ok(None);
+        }
+        let Some(node) = &mut self.node else { return Ok(None) };
+
+        let mut outputs = std::mem::take(&mut cx.worker.outputs);
+        node.handle(cx.now, Input::Command(command), &mut outputs);
+        let id = Output::originated(&outputs);
+        self.execute_all(outputs, cx);
+        id
     }
 
     /// Handles a command that submits a transaction at once. Returns `None` if the node is paused or does not run.

@@ -40,7 +40,9 @@ pub use router::Router;
 use crate::capture::{Capture, Scope};
 use crate::chain::{Block, BlockId, ChainSpec, Hash256, KeyPair, NodeId};
 use crate::link::LinkConditions;
-use crate::proto::{BehaviorWrapper, Command, Config, Counters, EventFilter, EventSink, NodeBehavior, State, Time};
+use crate::proto::{
+    BehaviorWrapper, Command, Config, Counters, EventFilter, EventSink, NodeBehavior, Order, State, SubmitError, Time,
+};
 use crate::store::{MemoryStore, SavedAddresses, Store, StoreError};
 use agenda::Agenda;
 use downlink::Downlink;
@@ -333,6 +335,19 @@ impl Simulation {
     /// Sends a command to a node.
     pub fn command(&mut self, index: usize, command: Command) {
         self.with_host(index, |host, cx| host.schedule(cx.now, SimEvent::Command(Box::new(command))));
+    }
+
+    /// Sends an order to a node, after the commands so far.
+    #[doc(hidden)]
+    pub fn order(&mut self, index: usize, order: Order) {
+        self.with_host(index, |host, cx| host.schedule(cx.now, SimEvent::Order(Box::new(order))));
+    }
+
+    /// Has a node handle a command now, and returns the id of the payment or message that it has created, if any. A paused node
+    /// handles it when it resumes, so there is no id.
+    #[doc(hidden)]
+    pub fn originate(&mut self, index: usize, command: Command) -> Result<Option<Hash256>, SubmitError> {
+        self.with_host(index, |host, cx| host.originate(command, cx)).unwrap_or(Ok(None))
     }
 
     /// Has a node handle a command that submits a transaction now. Returns `None` if it is paused or does not run.

@@ -3,13 +3,14 @@
 use super::dials::Syn;
 use super::link::Payload;
 use crate::chain::Verdict;
-use crate::proto::{Command, ConnectionId, DialError, Time};
+use crate::proto::{Command, ConnectionId, DialError, Order, Time};
 use std::collections::VecDeque;
 use std::sync::Arc;
 
 /// What will happen at a node.
 pub(super) enum SimEvent {
     Command(Box<Command>),
+    Order(Box<Order>),
     Dial(ConnectionId),
     /// A dial arrives. `connection` is the listener's end.
     Dialed {

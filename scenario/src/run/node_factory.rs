@@ -1,7 +1,7 @@
 //! Builds the keys, the chain and the configuration of a preset's nodes, the same for every backend.
 
 use super::adversary::double_spend::{self, Series};
-use super::adversary::switch::Switchboard;
+use super::adversary::switch;
 use super::adversary::{self, ColluderIds};
 use crate::limits::DETAILED_NODES;
 use crate::limits::{AGREEMENT_GRACE, ALLOCATION, MAX_NODES, MAX_PAYMENT, SETTLING_BLOCKS};
@@ -187,8 +187,6 @@ pub struct NodeFactory {
     group_params: Vec<Arc<Map<String, Value>>>,
     /// The preloaded chain. Mined when the first node needs it; all stores share its blocks.
     preloaded: OnceLock<Batch>,
-    /// Tells the honest nodes when to misbehave.
-    pub(super) switchboard: Switchboard,
     #[cfg(feature = "testing")]
     adjustment: Option<Adjustment>,
 }
@@ -247,15 +245,9 @@ impl NodeFactory {
             preset,
             protocols,
             preloaded,
-            switchboard: Switchboard::default(),
             #[cfg(feature = "testing")]
             adjustment: None,
         }
-    }
-
-    /// A copy whose nodes take no orders that are meant for those of this one.
-    pub(super) fn for_another_run(&self) -> Self {
-        Self { switchboard: Switchboard::default(), ..self.clone() }
     }
 
     /// Lets a test change the plan of each node in ways that a preset can't.
@@ -332,7 +324,7 @@ impl NodeFactory {
         let seed = node_seed(self.preset.seed, node);
         let keys = self.keys.get(node as usize).cloned().unwrap_or_else(|| node_keys(self.preset.seed, node));
         let wrapper = match attack {
-            None => self.switchboard.wrapper(node, keys.clone(), seed),
+            None => switch::wrapper(keys.clone(), seed),
             Some(AttackKind::DoubleSpend { attempt, attempts, pause }) => {
                 let series = Series { attempt: attempt.for_node(self.id(attempt.victim)), count: *attempts, pause: *pause };
                 double_spend::wrapper(keys.clone(), series)

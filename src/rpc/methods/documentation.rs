@@ -11,15 +11,12 @@ pub(super) const IN_PROCESS: &str = "x-in-process";
 pub(super) const CLUSTER: &str = "x-cluster";
 /// Marks a method that needs a cluster with its chains in the memory of this process.
 pub(super) const IN_MEMORY: &str = "x-in-memory";
-/// Marks a method that needs a cluster with its nodes in this process.
-pub(super) const OWN_PROCESS: &str = "x-cluster-in-process";
 
 const ANYWHERE: &str = "any node or cluster";
-const PLACES: [(&str, &str); 5] = [
+const PLACES: [(&str, &str); 4] = [
     (IN_PROCESS, "a node, or a cluster without `--processes`"),
     (SOCKETS, "a node, or a cluster on sockets without `--processes`"),
     (CLUSTER, "any cluster"),
-    (OWN_PROCESS, "a cluster without `--processes`"),
     (IN_MEMORY, "a cluster without `--processes` or `--data-dir`"),
 ];
 

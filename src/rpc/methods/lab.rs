@@ -1,7 +1,7 @@
 //! `lab_`: faults in a cluster, as from the keyboard of the dashboard.
 
 use super::Access::{Read, Write};
-use super::documentation::{CLUSTER, IN_MEMORY, OWN_PROCESS};
+use super::documentation::{CLUSTER, IN_MEMORY};
 use super::{Call, NoParameters, Registry, RpcError, find_node};
 use rumormill_node::proto::Command;
 use rumormill_scenario::limits::DEFAULT_MISCONDUCT;
@@ -35,7 +35,7 @@ pub(super) fn add(methods: &mut Registry) {
     methods.add("lab_fault", Write, FAULT, fault);
     methods.mark_last(CLUSTER);
     methods.add("lab_misbehave", Write, MISBEHAVE, misbehave);
-    methods.mark_last(OWN_PROCESS);
+    methods.mark_last(CLUSTER);
     methods.show_node_in_example();
     methods.add("lab_undo", Write, "Undoes a fault.", undo);
     methods.mark_last(CLUSTER);

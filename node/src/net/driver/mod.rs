@@ -26,11 +26,11 @@ use super::store_thread::{Confirmation, StoreRequest, StoreThread};
 use super::tap::SharedCapture;
 use super::workers::Workers;
 use crate::capture::{Entry, Query};
-use crate::chain::{Block, BlockId, ChainId, TxId};
+use crate::chain::{Block, BlockId, ChainId, Hash256, TxId};
 use crate::link::Packets;
 use crate::proto::{
     CloseReason, Command, ConnectionId, Delivery, DeliveryResult, Direction, DisconnectReason, Event, Failure, Input,
-    NatTraversal, NodeBehavior, OutboxStats, Output, Priority, State, Time, Timing, shortened,
+    NatTraversal, NodeBehavior, Order, OutboxStats, Output, Priority, State, SubmitError, Time, Timing, shortened,
 };
 use crate::shared_sort::SharedSort;
 use crate::util::LogThrottle;
@@ -50,6 +50,9 @@ use tokio::time::{Instant, Sleep, sleep_until};
 /// A request from the node's handle.
 pub(super) enum Request {
     Command(Command),
+    Order(Order),
+    /// A command that pays or publishes, and who waits for the id.
+    Originate(Command, oneshot::Sender<Result<Option<Hash256>, SubmitError>>),
     Query(Box<dyn FnOnce(&State) + Send>),
     Subscribe(Subscriber),
     AddBlock(Arc<Block>),
@@ -325,6 +328,17 @@ impl Driver {
         match request {
             Request::Command(Command::SkewClock { millis }) => self.set_skew(millis, self.skew.1),
             Request::Command(command) => self.handle(Input::Command(command)),
+            Request::Order(order) => {
+                self.behavior.obey(self.now, order, &mut self.outputs);
+                self.execute();
+            }
+            Request::Originate(command, reply) => {
+                self.behavior.handle(self.now, Input::Command(command), &mut self.outputs);
+                let id = Output::originated(&self.outputs);
+                self.execute();
+                // The caller may have given up.
+                let _ = reply.send(id);
+            }
             Request::AddBlock(block) => self.handle(Input::Submitted(block)),
             Request::MineBlock(reply) => self.request_block(reply),
             Request::Deliver(delivery, reply) => {

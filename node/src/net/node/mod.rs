@@ -14,9 +14,9 @@ use super::links::LinkTable;
 use super::pause_control::{PauseControl, RunMode};
 use super::tap::SharedCapture;
 use crate::capture::{Entry, Query};
-use crate::chain::{Account, AccountId, Block, BlockId, ChainSpec, NodeId, Tip, Transaction, TxId};
+use crate::chain::{Account, AccountId, Block, BlockId, ChainSpec, Hash256, NodeId, Tip, Transaction, TxId};
 use crate::link::LinkConditions;
-use crate::proto::{Command, Delivery, DeliveryResult, Event, EventSink, NodeEvent, State, SubmitError, Time};
+use crate::proto::{Command, Delivery, DeliveryResult, Event, EventSink, NodeEvent, Order, State, SubmitError, Time};
 use std::net::SocketAddr;
 use std::ops::Deref;
 use std::sync::Arc;
@@ -346,6 +346,18 @@ impl NodeClient {
     /// Sends a command without waiting. Does nothing if the node has stopped.
     pub fn command(&self, command: Command) {
         self.send(Request::Command(command));
+    }
+
+    /// Sends an order without waiting.
+    #[doc(hidden)]
+    pub fn order(&self, order: Order) {
+        self.send(Request::Order(order));
+    }
+
+    /// Runs a command, and returns the id of the payment or message that it has created, if any. Doesn't wait for the store.
+    #[doc(hidden)]
+    pub async fn originate(&self, command: Command) -> Result<Option<Hash256>, RequestError> {
+        Ok(self.request(|reply| Request::Originate(command, reply)).await??)
     }
 
     /// Runs a function on the node's state. The node waits for it, so it should be fast.

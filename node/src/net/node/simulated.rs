@@ -38,6 +38,8 @@ impl SimulatedClients {
                 Request::Query(query) => query(state),
                 Request::Block(id, reply) => drop(reply.send(simulation.block(index, &id))),
                 Request::Command(command) => simulation.command(index, command),
+                Request::Order(order) => simulation.order(index, order),
+                Request::Originate(command, reply) => drop(reply.send(simulation.originate(index, command))),
                 Request::Submit(command, _, reply) => drop(reply.send(match simulation.submit(index, command) {
                     Some(Submission { result: Err(error), .. }) => Err(error.into()),
                     Some(Submission { id, is_stored: true, .. }) => Ok(id),

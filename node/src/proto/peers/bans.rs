@@ -198,6 +198,10 @@ impl Peers {
         ended
     }
 
+    pub(crate) fn is_banned_for_misbehavior(&self, peer: &NodeId, now: Time) -> bool {
+        matches!(self.bans.peers.reason(peer, now), Some(BanReason::Misbehavior(_)))
+    }
+
     /// Ends the ban of an IP address: immediately if `lift`, otherwise if it has expired. Returns whether a ban ended.
     pub(crate) fn unban_address(&mut self, cx: &mut Context, address: IpAddr, lift: bool) -> bool {
         let address = host(address);

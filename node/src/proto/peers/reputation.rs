@@ -209,6 +209,14 @@ impl Peers {
         }
     }
 
+    /// Lets a peer start again at 0, as it would after a ban.
+    pub(crate) fn reset_reputation(&mut self, id: &NodeId) {
+        self.reputations.forget(id);
+        for peer in self.connections.values_mut().filter(|peer| peer.id == *id) {
+            peer.set_reputation(0);
+        }
+    }
+
     /// Raises the reputation of a connected peer.
     pub(crate) fn reward(&mut self, cx: &mut Context, connection: ConnectionId, contribution: Contribution) {
         let Some(peer) = self.get_mut(&connection) else { return };

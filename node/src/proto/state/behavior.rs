@@ -1,7 +1,9 @@
 //! What a driver runs.
 
 use super::State;
+use crate::chain::NodeId;
 use crate::proto::{ConnectionId, Input, Output, Time};
+use std::any::Any;
 use std::sync::Arc;
 
 /// What a driver runs: a [`State`], or a wrapper that changes its inputs and outputs to make it misbehave.
@@ -10,6 +12,9 @@ pub trait NodeBehavior: Send {
     fn start(&mut self, now: Time, out: &mut Vec<Output>);
     /// Handles one input and appends the resulting outputs. Never blocks.
     fn handle(&mut self, now: Time, input: Input, out: &mut Vec<Output>);
+    /// Carries out an order. A wrapper passes on those that aren't meant for it.
+    #[doc(hidden)]
+    fn obey(&mut self, _now: Time, _order: Order, _out: &mut Vec<Output>) {}
     /// Counts bytes of a message that isn't complete yet. An [`Input::ReceivedChunk`] follows. If a wrapper doesn't pass this on, its
     /// node counts each message only when it ends.
     fn count_arriving(&mut self, _now: Time, _connection: ConnectionId, _bytes: usize) {}
@@ -21,6 +26,16 @@ pub trait NodeBehavior: Send {
     fn into_state(self: Box<Self>) -> Option<State> {
         None
     }
+}
+
+/// What the program that runs a node can tell it, besides a [`Command`](crate::proto::Command). Drivers keep the two in sequence.
+#[doc(hidden)]
+#[derive(Debug)]
+pub enum Order {
+    /// Forget a peer's penalties, and lift any ban that they have led to. A ban by the user stays.
+    Pardon(NodeId),
+    /// For the wrapper that knows this type.
+    Wrapper(Box<dyn Any + Send>),
 }
 
 /// Wraps a [`State`], or returns it as it is.

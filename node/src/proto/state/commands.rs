@@ -81,6 +81,14 @@ impl State {
         self.run_miner(Miner::start);
     }
 
+    pub(super) fn pardon(&mut self, peer: NodeId) {
+        if self.peers.is_banned_for_misbehavior(&peer, self.cx.now) {
+            self.on_command(Command::Unban(peer));
+        }
+        self.peers.reset_reputation(&peer);
+        self.cx.event(Event::Pardoned { peer });
+    }
+
     pub(super) fn unban(&mut self, peer: NodeId, lift: bool) {
         if self.peers.unban(&mut self.cx, peer, lift) {
             self.discovery.dial_due(&mut self.cx, &mut self.peers);

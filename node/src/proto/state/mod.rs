@@ -14,7 +14,7 @@ mod messages;
 mod payments;
 mod protocols;
 
-pub use behavior::{BehaviorWrapper, NodeBehavior};
+pub use behavior::{BehaviorWrapper, NodeBehavior, Order};
 
 use super::block_requests::BlockRequests;
 use super::context::Context;
@@ -506,6 +506,15 @@ impl NodeBehavior for State {
             }
             state.postpone_after_pause();
             state.on_input(input);
+            state.maintain();
+        });
+    }
+
+    fn obey(&mut self, now: Time, order: Order, out: &mut Vec<Output>) {
+        let Order::Pardon(peer) = order else { return };
+        self.run(now, out, |state| {
+            state.postpone_after_pause();
+            state.pardon(peer);
             state.maintain();
         });
     }

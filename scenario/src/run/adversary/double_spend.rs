@@ -9,7 +9,7 @@ use crate::preset::AttackKind;
 use crate::run::node_factory::connect_block;
 use rumormill_node::chain::{Block, BlockId, KeyPair, Ledger, MiningJob, PaymentStatus, Transaction, Transfer, TxId};
 use rumormill_node::proto::{
-    BehaviorWrapper, Command, ConnectionId, DoubleSpend, DoubleSpendStage, Event, Input, NodeBehavior, Output, State, Time,
+    BehaviorWrapper, Command, ConnectionId, DoubleSpend, DoubleSpendStage, Event, Input, NodeBehavior, Order, Output, State, Time,
 };
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -278,6 +278,12 @@ impl NodeBehavior for DoubleSpender {
             self.decide(now, out);
             self.report_end(out);
         }
+    }
+
+    fn obey(&mut self, now: Time, order: Order, out: &mut Vec<Output>) {
+        let mut outputs = Vec::new();
+        self.node.obey(now, order, &mut outputs);
+        self.forward(outputs, out);
     }
 
     fn count_arriving(&mut self, now: Time, connection: ConnectionId, bytes: usize) {

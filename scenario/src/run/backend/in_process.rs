@@ -1,14 +1,15 @@
 //! Nodes on sockets in this process. A child process runs its one node in the same way.
 
-use super::sockets::{Launcher, NodeStart, RunningNode, UNFINISHED};
-use super::{DeletionWatch, NodeAction};
+use super::sockets::{ANSWER_TIMEOUT, Launcher, NodeStart, RunningNode, UNFINISHED};
+use super::{DeletionWatch, NodeAction, NodeOrder};
 use crate::limits::STOP;
+use crate::run::adversary::switch;
 use crate::run::node_factory::{NodeFactory, NodePlan, node_keys};
 use rumormill_node::Node;
 use rumormill_node::capture::{self, Query};
-use rumormill_node::chain::NodeId;
-use rumormill_node::net::{NodeClient, StartError, Workers};
-use rumormill_node::proto::{Command, Config, EventSink};
+use rumormill_node::chain::{Hash256, NodeId};
+use rumormill_node::net::{NodeClient, RequestError, StartError, Workers};
+use rumormill_node::proto::{Command, Config, EventSink, Order};
 use rumormill_node::small_map::SmallMap;
 use rumormill_node::store::limits::CHAIN_FILE;
 use rumormill_node::store::{AddressFile, DataDirectory, DiskStore, DiskSwitch, SharedStore, Store, StoreError};
@@ -123,6 +124,15 @@ impl LocalNode {
         }
         Ok(node)
     }
+
+    /// [`RunningNode::originate`] within the runtime.
+    pub(super) async fn await_id(&self, command: Command) -> Result<Option<Hash256>, String> {
+        match tokio::time::timeout(ANSWER_TIMEOUT, self.handle.originate(command)).await {
+            Ok(Err(RequestError::Rejected(reason))) => Err(reason.to_string()),
+            Ok(answer) => answer.map_err(|error| error.to_string()),
+            Err(_) => Ok(None),
+        }
+    }
 }
 
 impl RunningNode for LocalNode {
@@ -148,6 +158,17 @@ impl RunningNode for LocalNode {
                 self.handle.command(command);
             }
         }
+    }
+
+    fn order(&self, order: NodeOrder) {
+        self.handle.order(match order {
+            NodeOrder::Conduct(misconduct) => switch::order(misconduct),
+            NodeOrder::Pardon(peer) => Order::Pardon(peer),
+        });
+    }
+
+    fn originate(&self, command: Command) -> Result<Option<Hash256>, String> {
+        self.runtime.block_on(self.await_id(command))
     }
 
     fn captured(&self, query: Query) -> Option<Vec<capture::Entry>> {

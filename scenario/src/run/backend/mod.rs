@@ -113,6 +113,16 @@ pub enum NodeAction {
     ReleaseCapture(NodeId),
 }
 
+/// What a node is told besides a [`NodeAction`], in a form that can be sent to its process.
+#[derive(Clone, Copy, Debug, PartialEq, serde::Serialize, serde::Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub(super) enum NodeOrder {
+    /// See [`Backend::set_misconduct`].
+    Conduct(Option<Misconduct>),
+    /// See [`Backend::pardon`].
+    Pardon(NodeId),
+}
+
 /// Runs a cluster's nodes. Operations on a node that does not exist are ignored.
 pub trait Backend {
     fn kind(&self) -> EngineKind;
@@ -167,6 +177,23 @@ pub trait Backend {
     /// Why the nodes of this backend can't do that.
     fn set_misconduct(&mut self, _node: u32, _misconduct: Option<Misconduct>) -> Result<(), String> {
         Err("the nodes of this run cannot be made to misbehave".to_owned())
+    }
+
+    /// Has a running node forget a peer's penalties. By default, it only lifts its ban.
+    #[doc(hidden)]
+    fn pardon(&mut self, node: u32, peer: NodeId) {
+        // Only a start can fail.
+        let _ = self.control(node, NodeAction::Command(Command::Unban(peer)));
+    }
+
+    /// Has a node pay or publish. Returns the id of the payment or message, unless the node is slow to answer.
+    ///
+    /// # Errors
+    /// Why the node has refused the payment.
+    #[doc(hidden)]
+    fn originate(&mut self, node: u32, command: Command) -> Result<Option<Hash256>, String> {
+        self.control(node, NodeAction::Command(command))?;
+        Ok(None)
     }
 
     /// Has a node report counters. In a simulation, their events follow at once.

@@ -3,14 +3,16 @@
 use super::{Backend, NodeAction};
 use crate::limits::MAX_MESHED;
 use crate::preset::{EngineKind, Settings, Uploads};
+use crate::run::adversary::switch;
 use crate::run::node_factory::{NodeFactory, NodePlan};
 use crate::state::model::Misconduct;
 use crate::values::units::UNLIMITED;
 use rumormill_node::capture::{Entry, Query};
 use rumormill_node::chain::{Hash256, NodeId};
 use rumormill_node::link::LinkConditions;
-use rumormill_node::proto::{Command, Counters, EventFilter, EventSink, Time};
+use rumormill_node::proto::{Command, Counters, EventFilter, EventSink, Order, Time};
 use rumormill_node::sim::Simulation;
+use rumormill_node::small_map::SmallMap;
 use rumormill_node::store::SharedStore;
 use std::net::SocketAddr;
 use std::time::Duration;
@@ -20,6 +22,8 @@ pub struct SimulationBackend {
     simulation: Simulation,
     factory: NodeFactory,
     stores: Vec<SharedStore>,
+    /// The last order for each node, which it gets again when it restarts.
+    misconduct: SmallMap<u32, Option<Misconduct>>,
     start: Time,
     #[cfg(feature = "tcp")]
     requests: rumormill_node::net::SimulatedClients,
@@ -43,8 +47,9 @@ impl SimulationBackend {
         let mut backend = Self {
             start: simulation.now(),
             simulation,
-            factory: factory.for_another_run(),
+            factory: factory.clone(),
             stores: Vec::new(),
+            misconduct: SmallMap::new(),
             #[cfg(feature = "tcp")]
             requests: Default::default(),
             #[cfg(feature = "tcp")]
@@ -111,6 +116,9 @@ impl Backend for SimulationBackend {
                 // The simulation keeps the state of a node that was shut down.
                 self.simulation.kill(index);
                 self.simulation.restart(index).map_err(|error| error.to_string())?;
+                if let Some(misconduct @ Some(_)) = self.misconduct.get(&node) {
+                    self.simulation.order(index, switch::order(*misconduct));
+                }
             }
             NodeAction::Kill => self.simulation.kill(index),
             NodeAction::SetLink { to, conditions } => self.simulation.set_link(index, to as usize, conditions),
@@ -163,9 +171,17 @@ impl Backend for SimulationBackend {
     }
 
     fn set_misconduct(&mut self, node: u32, misconduct: Option<Misconduct>) -> Result<(), String> {
-        self.factory.switchboard.set(node, misconduct);
-        // Any command makes the node look.
-        self.control(node, NodeAction::Command(Command::Read(Counters::Traffic)))
+        self.misconduct.insert(node, misconduct);
+        self.simulation.order(node as usize, switch::order(misconduct));
+        Ok(())
+    }
+
+    fn pardon(&mut self, node: u32, peer: NodeId) {
+        self.simulation.order(node as usize, Order::Pardon(peer));
+    }
+
+    fn originate(&mut self, node: u32, command: Command) -> Result<Option<Hash256>, String> {
+        self.simulation.originate(node as usize, command).map_err(|error| error.to_string())
     }
 
     fn read(&mut self, node: u32, counters: Counters) {

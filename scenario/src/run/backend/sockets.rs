@@ -4,7 +4,7 @@
 use super::heartbeat::Heartbeat;
 use super::in_process::AllStorage;
 use super::processes::{self, RunDirectory};
-use super::{Backend, NodeAction, NodeClients, clock_time, in_process, system_time};
+use super::{Backend, NodeAction, NodeClients, NodeOrder, clock_time, in_process, system_time};
 use crate::limits::STOP;
 use crate::measure::total_resident_memory;
 use crate::preset::{EngineKind, Preset};
@@ -12,10 +12,10 @@ use crate::run::node_factory::NodeFactory;
 use crate::state::Incident;
 use crate::state::model::Misconduct;
 use rumormill_node::capture::{Entry, Query, Scope};
-use rumormill_node::chain::NodeId;
+use rumormill_node::chain::{Hash256, NodeId};
 use rumormill_node::link::LinkConditions;
 use rumormill_node::net::Workers;
-use rumormill_node::proto::{Command, Counters, EventSink, ProtocolFactories, Time};
+use rumormill_node::proto::{Command, EventSink, ProtocolFactories, Time};
 use rumormill_node::store::SharedStore;
 use std::collections::BTreeMap;
 use std::net::{Ipv4Addr, SocketAddr};
@@ -26,6 +26,9 @@ use tokio::runtime::Handle;
 
 /// Why a node that hasn't completed its shutdown may have lost something.
 pub(super) const UNFINISHED: &str = "it didn't finish shutting down, so its last blocks may not be stored";
+
+/// How long the run waits for the id of a payment or message. A node that takes longer still sends it.
+pub(super) const ANSWER_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// How to start a node this time.
 #[derive(Clone, Debug, Default, PartialEq, serde::Serialize, serde::Deserialize)]
@@ -55,6 +58,9 @@ pub(super) type Launcher = Box<dyn Fn(&NodeFactory, &NodeStart, EventSink) -> Re
 /// A node on sockets, in this process or in a separate one.
 pub(super) trait RunningNode {
     fn control(&self, control: NodeAction);
+    fn order(&self, order: NodeOrder);
+    /// Waits for up to [`ANSWER_TIMEOUT`]; see [`Backend::originate`].
+    fn originate(&self, command: Command) -> Result<Option<Hash256>, String>;
     /// `None` if the node captures nothing.
     fn captured(&self, query: Query) -> Option<Vec<Entry>>;
     /// How the node's process ended, if it has.
@@ -74,6 +80,7 @@ pub(super) trait RunningNode {
 struct Slot {
     running: Option<Box<dyn RunningNode>>,
     start: NodeStart,
+    misconduct: Option<Misconduct>,
     /// The node is shutting down, so its end is expected.
     shutting_down: bool,
 }
@@ -198,6 +205,10 @@ impl SocketBackend {
         Self { start: system_time(), ..backend }
     }
 
+    fn running(&self, node: u32) -> Option<&dyn RunningNode> {
+        self.nodes.get(node as usize)?.running.as_deref()
+    }
+
     /// A node's port is known only once it listens: of two linked nodes, the one that starts later for the first time dials.
     fn launch(&mut self, node: u32) -> Result<(), String> {
         let neighbors = self.factory.neighbors(node).iter().filter_map(|peer| self.address(*peer)).collect();
@@ -223,6 +234,9 @@ impl SocketBackend {
             }
             (last, first) => launch(last.or(first)),
         }?;
+        if slot.misconduct.is_some() {
+            running.order(NodeOrder::Conduct(slot.misconduct));
+        }
         slot.running = Some(running);
         slot.start.address = Some(address);
         Ok(())
@@ -287,18 +301,27 @@ impl Backend for SocketBackend {
     }
 
     fn set_misconduct(&mut self, node: u32, misconduct: Option<Misconduct>) -> Result<(), String> {
-        // Only the nodes of this process have clients.
-        if self.clients.is_empty() {
-            return Err("nodes in separate processes cannot be made to misbehave: omit --processes".to_owned());
+        if let Some(slot) = self.nodes.get_mut(node as usize) {
+            slot.misconduct = misconduct;
         }
+        if let Some(running) = self.running(node) {
+            running.order(NodeOrder::Conduct(misconduct));
+        }
+        Ok(())
+    }
 
-        self.factory.switchboard.set(node, misconduct);
-        // Any command makes the node look.
-        self.control(node, NodeAction::Command(Command::Read(Counters::Traffic)))
+    fn pardon(&mut self, node: u32, peer: NodeId) {
+        if let Some(running) = self.running(node) {
+            running.order(NodeOrder::Pardon(peer));
+        }
+    }
+
+    fn originate(&mut self, node: u32, command: Command) -> Result<Option<Hash256>, String> {
+        self.running(node).map_or(Ok(None), |running| running.originate(command))
     }
 
     fn captured(&mut self, node: u32, query: Query) -> Option<Vec<Entry>> {
-        self.nodes.get(node as usize)?.running.as_ref()?.captured(query)
+        self.running(node)?.captured(query)
     }
 
     fn id(&self, node: u32) -> Option<NodeId> {

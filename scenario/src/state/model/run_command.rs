@@ -4,7 +4,7 @@ use super::UserCommand;
 use crate::preset::DoubleSpend;
 use crate::values::Selection;
 use schemars::JsonSchema;
-use serde::Deserialize;
+use serde::{Deserialize, Serialize};
 use std::time::Duration;
 use strum::{EnumString, IntoStaticStr, VariantArray};
 
@@ -68,7 +68,7 @@ impl RunCommand {
 }
 
 /// How an honest node can be made to misbehave.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, JsonSchema, EnumString, IntoStaticStr, VariantArray)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema, EnumString, IntoStaticStr, VariantArray)]
 #[serde(rename_all = "kebab-case")]
 #[strum(serialize_all = "kebab-case", const_into_str)]
 #[schemars(inline)]

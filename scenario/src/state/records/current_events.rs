@@ -99,7 +99,7 @@ impl CurrentEvents {
                         let Some(position) = self.value_names.iter().position(|known| known == name) else { return };
                         Subject::Value(position)
                     }
-                    Event::Banned { peer, .. } => Subject::Peer(*peer),
+                    Event::Banned { peer, .. } | Event::Pardoned { peer } => Subject::Peer(*peer),
                     Event::AddressBanned { address, .. } => Subject::Address(*address),
                     Event::StoredBlocks { .. }
                     | Event::Listening { .. }

@@ -30,7 +30,9 @@ pub fn level(event: &Event, sync_target: u64) -> Option<(LogLevel, &'static str)
         // An inbound connection is reported as a new peer, or with the reason for its end. Queries are not.
         Event::Connected { direction: Direction::Inbound, .. } | Event::Disconnected { query: true, .. } => (Debug, "net"),
         Event::Connected { .. } | Event::Disconnected { .. } => (Info, "net"),
-        Event::NewPeer { .. } | Event::Unbanned { .. } | Event::AddressUnbanned { .. } => (Info, "peers"),
+        Event::NewPeer { .. } | Event::Pardoned { .. } | Event::Unbanned { .. } | Event::AddressUnbanned { .. } => {
+            (Info, "peers")
+        }
         Event::Banned { .. } | Event::AddressBanned { .. } => (Warn, "peers"),
         Event::Reputation { delta, .. } => (if *delta < 0 { Warn } else { Debug }, "peers"),
         Event::Health { .. } | Event::Connectivity { .. } => (Debug, "peers"),
@@ -136,6 +138,7 @@ pub fn describe(event: &Event, names: &Names, peer_name: &dyn Fn(ConnectionId) -
             format!("reputation of {}: {before} -> {after}: {reason}", names.peer(peer))
         }
         Event::Banned { peer, reason, time } => format!("banned {} for {}: {reason}", names.peer(peer), duration(*time)),
+        Event::Pardoned { peer } => format!("pardoned {}, whose reputation starts again at 0", names.peer(peer)),
         Event::Unbanned { peer } => format!("the ban of {} has ended", names.peer(peer)),
         Event::AddressBanned { address, reason, time } => {
             format!("banned the address {} for {}: {reason}", host_name(*address), duration(*time))

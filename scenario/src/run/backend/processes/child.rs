@@ -1,6 +1,6 @@
 //! The process of one node: reads its setup, runs the node, serves requests, and exits with its channel.
 
-use super::{ChildSetup, Request, Response, read_line, to_line};
+use super::{ChildSetup, Originated, Request, Response, read_line, to_line};
 use crate::preset::Preset;
 use crate::run::backend::in_process::{LocalNode, Storage};
 use crate::run::backend::sockets::RunningNode;
@@ -132,6 +132,11 @@ async fn serve<T>(node: LocalNode, mut requests: mpsc::UnboundedReceiver<Request
             Some(request) = requests.recv() => match request {
                 Request::Control(NodeAction::Command(Command::Shutdown)) => break,
                 Request::Control(action) => node.control(action),
+                Request::Order(order) => node.order(order),
+                Request::Originate { number, command } => {
+                    let id = node.await_id(command).await;
+                    send(&Response::Originated(Originated { number, id }));
+                }
                 Request::Captured(query) => send(&Response::Captured(query, node.captured(query))),
             },
             _ = &mut shutdown => break,

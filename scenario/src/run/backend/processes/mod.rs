@@ -10,12 +10,13 @@ pub use child::{read_setup, run_child};
 
 use super::in_process::node_directory;
 use super::sockets::{Launcher, NodeStart};
-use super::{NodeAction, system_time};
+use super::{NodeAction, NodeOrder, system_time};
 use crate::limits::MAX_CHANNEL_LINE;
 use crate::preset::Preset;
 use process::Process;
 use rumormill_node::capture::{Entry, Query};
-use rumormill_node::proto::{NodeEvent, Time};
+use rumormill_node::chain::Hash256;
+use rumormill_node::proto::{Command, NodeEvent, Time};
 use rumormill_node::store::limits::LOCK_FILE;
 use rumormill_node::store::{DataDirectory, StoreError};
 use std::borrow::Cow;
@@ -64,6 +65,12 @@ pub struct ChildSetup {
 pub(super) enum Request {
     Control(NodeAction),
     Captured(Query),
+    Order(NodeOrder),
+    /// The answer repeats the number, so that a late one isn't taken for that of the next command.
+    Originate {
+        number: u64,
+        command: Command,
+    },
 }
 
 /// A line from the child.
@@ -75,8 +82,16 @@ pub(super) enum Response<'a> {
     Event(Cow<'a, NodeEvent>),
     /// Answers [`Request::Captured`], which it repeats.
     Captured(Query, Option<Vec<Entry>>),
+    /// Answers [`Request::Originate`].
+    Originated(Originated),
     /// The node has shut down, and has saved everything or says why not.
     Stopped(Result<(), String>),
+}
+
+#[derive(Clone, Debug, PartialEq, serde::Serialize, serde::Deserialize)]
+pub(super) struct Originated {
+    number: u64,
+    id: Result<Option<Hash256>, String>,
 }
 
 /// Encodes a value as a line.

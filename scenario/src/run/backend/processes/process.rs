@@ -1,18 +1,20 @@
 //! The launcher's side of a node's process: starts it, sends requests, receives events, and makes sure that it ends.
 
-use super::{CHILD_COMMAND, ChildSetup, Request, Response, read_line, to_line};
+use super::{CHILD_COMMAND, ChildSetup, Originated, Request, Response, read_line, to_line};
 use crate::limits::{CHILD_REQUESTS, CHILD_START_TIMEOUT, CHILD_STDERR_TAIL};
-use crate::run::backend::NodeAction;
-use crate::run::backend::sockets::{RunningNode, UNFINISHED};
+use crate::run::backend::sockets::{ANSWER_TIMEOUT, RunningNode, UNFINISHED};
+use crate::run::backend::{NodeAction, NodeOrder};
 use rumormill_node::capture::{Entry, Query};
-use rumormill_node::proto::{EventSink, NodeEvent};
+use rumormill_node::chain::Hash256;
+use rumormill_node::proto::{self, EventSink, NodeEvent};
 use rumormill_node::util::{lock, sanitize};
+use std::cell::Cell;
 use std::fs::File;
 use std::io::{BufReader, Read, Seek, SeekFrom, Write};
 use std::net::SocketAddr;
 use std::path::Path;
 use std::process::{Child, ChildStdout, Command, Stdio};
-use std::sync::mpsc::{Receiver, RecvTimeoutError, SyncSender, TrySendError, sync_channel};
+use std::sync::mpsc::{Receiver, RecvTimeoutError, Sender, SyncSender, TrySendError, channel, sync_channel};
 use std::sync::{Arc, Condvar, Mutex};
 use std::thread::{self, JoinHandle};
 use std::time::{Duration, Instant};
@@ -27,6 +29,9 @@ pub(super) struct Process {
     /// The result of the start. Closes once the process has been reaped.
     start_result: Receiver<Result<SocketAddr, String>>,
     reader: Option<JoinHandle<()>>,
+    /// The number of the last [`Request::Originate`].
+    last_number: Cell<u64>,
+    ids: Receiver<Originated>,
 }
 
 struct Shared {
@@ -36,6 +41,7 @@ struct Shared {
     /// The latest answer to a [`Request::Captured`].
     captured: Mutex<Option<(Query, Option<Vec<Entry>>)>>,
     has_captured: Condvar,
+    ids: Sender<Originated>,
     /// From [`Response::Stopped`].
     last_commit: Mutex<Option<Result<(), String>>>,
 }
@@ -66,17 +72,20 @@ impl Process {
         command.arg(CHILD_COMMAND).stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(log);
         let mut child = command.spawn().map_err(|error| format!("cannot start {}: {error}", program.display()))?;
         let (input, output) = (child.stdin.take(), child.stdout.take());
+        let (id_sender, ids) = channel();
         let shared = Arc::new(Shared {
             child: Mutex::new(child),
             exit_reason: Mutex::default(),
             captured: Mutex::default(),
             has_captured: Condvar::new(),
+            ids: id_sender,
             last_commit: Mutex::default(),
         });
         let (requests, request_receiver) = sync_channel(CHILD_REQUESTS);
         let (started, start_result) = sync_channel(1);
         // Dropping `process` kills the child on every early return.
-        let mut process = Self { shared: Arc::clone(&shared), requests, start_result, reader: None };
+        let mut process =
+            Self { shared: Arc::clone(&shared), requests, start_result, reader: None, last_number: Cell::new(0), ids };
         let (Some(mut input), Some(output)) = (input, output) else { return Err("it has no control channel".to_owned()) };
         let thread_error = |error: std::io::Error| format!("cannot start a thread: {error}");
         let (node, stderr) = (setup.start.node, stderr.to_owned());
@@ -120,6 +129,23 @@ impl Process {
 impl RunningNode for Process {
     fn control(&self, control: NodeAction) {
         self.send(&Request::Control(control));
+    }
+
+    fn order(&self, order: NodeOrder) {
+        self.send(&Request::Order(order));
+    }
+
+    fn originate(&self, command: proto::Command) -> Result<Option<Hash256>, String> {
+        let number = self.last_number.get() + 1;
+        self.last_number.set(number);
+        self.send(&Request::Originate { number, command });
+
+        while let Ok(answer) = self.ids.recv_timeout(ANSWER_TIMEOUT) {
+            if answer.number == number {
+                return answer.id;
+            }
+        }
+        Ok(None)
     }
 
     fn captured(&self, query: Query) -> Option<Vec<Entry>> {
@@ -178,6 +204,7 @@ fn read_responses(
         match read_line(&mut output, &mut line) {
             Ok(true) => match serde_json::from_slice(&line) {
                 Ok(Response::Started(result)) => drop(started.try_send(result)),
+                Ok(Response::Originated(answer)) => drop(shared.ids.send(answer)),
                 Ok(Response::Stopped(result)) => *lock(&shared.last_commit) = Some(result),
                 Ok(Response::Event(event)) => events(NodeEvent { node, ..event.into_owned() }),
                 Ok(Response::Captured(query, entries)) => {

@@ -121,6 +121,12 @@ impl Connections {
             }
             // The node forgets the reputation too.
             Event::Unbanned { peer } => self.remembered.retain(|(id, _)| id != peer),
+            Event::Pardoned { peer } => {
+                self.remembered.retain(|(id, _)| id != peer);
+                for open in self.open.values_mut().filter(|open| open.id() == *peer) {
+                    open.reputation = Reputation::default();
+                }
+            }
 
             Event::Punched { connection, .. } if let Some(facts) = self.facts(*connection) => facts.is_punched = true,
             Event::PeerTip { connection, height, is_lower_bound } if let Some(facts) = self.facts(*connection) => {
