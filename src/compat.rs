@@ -167,6 +167,18 @@ pub(crate) mod moved_from_compare {
     }
 }
 
+mod commands {
+    use rumormill_scenario::class::Aggregator;
+    use rumormill_scenario::state::model::{Snapshot, UserCommand};
+
+    impl crate::watch::NodeCommands {
+        /// Carries out a command of the dashboard on the node that it is about. Returns a message for the user.
+        pub async fn run(&self, command: &UserCommand, aggregator: &Aggregator, snapshot: &Snapshot) -> Option<String> {
+            self.perform(&command.clone().into(), aggregator, snapshot).await
+        }
+    }
+}
+
 // The guard had these traits in earlier releases. A panic cannot leave it half changed.
 impl std::panic::RefUnwindSafe for crate::session::log::LogGuard {}
 impl std::panic::UnwindSafe for crate::session::log::LogGuard {}

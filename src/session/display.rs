@@ -9,7 +9,7 @@ use crate::output::standard::{Backpressure, Printer, abandon_terminal};
 use crate::output::write_stderr;
 use crate::shutdown::{Reason, Shutdown};
 use rumormill_node::util::lock;
-use rumormill_scenario::state::model::{LogLevel, RunCommand};
+use rumormill_scenario::state::model::{HostCommand, LogLevel};
 use rumormill_scenario::state::{Format, LineTime, Lines, Names, RunInfo};
 use rumormill_ui::{GlyphSet, Options, Switching, ThemeName};
 use std::io::{self, IsTerminal, Write};
@@ -190,7 +190,7 @@ pub(crate) fn start_dashboard(
     slot: RunSlot,
     shutdown: Shutdown,
     guard: Sender<HandOver>,
-    on_command: impl Fn(RunCommand) + Send + 'static,
+    on_command: impl Fn(HostCommand) + Send + 'static,
 ) -> io::Result<()> {
     let draw = move || {
         let mut drawn = None;
@@ -198,7 +198,7 @@ pub(crate) fn start_dashboard(
             let snapshot = lock(&slot).clone();
             (drawn.replace(snapshot.generation) != Some(snapshot.generation)).then_some(snapshot)
         };
-        match rumormill_ui::show(options, switching, newer, &shutdown.flag, on_command, signals::suspend) {
+        match rumormill_ui::terminal::serve(options, switching, newer, &shutdown.flag, on_command, signals::suspend) {
             Ok(None) => shutdown.trigger(Reason::Quit),
             Ok(Some(choice)) => {
                 shutdown.trigger(Reason::Switch(choice));

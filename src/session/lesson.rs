@@ -35,7 +35,7 @@ pub(crate) fn show(runs: LessonRuns, options: Options, switching: Switching, shu
         let command = commands.recv_timeout(wait).ok();
         let has_command = command.is_some();
         if let Some(command) = command {
-            simulation.execute(command);
+            simulation.perform(command);
         }
 
         if has_command || simulation.has_new_slide() || shown.elapsed() >= SNAPSHOT_INTERVAL {

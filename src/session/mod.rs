@@ -43,7 +43,7 @@ use printing::Printing;
 use recording::Recording;
 use rumormill_node::proto::{EventSink, Time};
 use rumormill_node::util::lock;
-use rumormill_scenario::state::model::{Abilities, LogLevel, RunCommand, Snapshot};
+use rumormill_scenario::state::model::{Abilities, HostCommand, LogLevel, Snapshot};
 use rumormill_scenario::state::{EventQueue, Format, RunEvent, RunInfo, affects_lines};
 use std::sync::atomic::AtomicBool;
 use std::sync::mpsc::{Receiver, channel};
@@ -153,7 +153,7 @@ impl Session {
         &mut self,
         plan: &SessionPlan<'_>,
         abilities: Abilities,
-        on_command: impl Fn(RunCommand) + Send + 'static,
+        on_command: impl Fn(HostCommand) + Send + 'static,
         shutdown: Shutdown,
     ) -> Result<(), CliError> {
         if let Some((format, queue)) = plan.format.zip(self.outputs.lines.clone()) {

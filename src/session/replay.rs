@@ -17,7 +17,7 @@ use rumormill_scenario::Speed;
 use rumormill_scenario::measure::LoadMeter;
 use rumormill_scenario::recording::{Player, Reader, RecordingError, destination, shiviz};
 use rumormill_scenario::report::replay_summary;
-use rumormill_scenario::state::model::{RunCommand, Snapshot, UserCommand};
+use rumormill_scenario::state::model::{HostCommand, Snapshot};
 use rumormill_scenario::state::{Format, Record, RunEvent, RunState};
 use rumormill_scenario::values::format::{format_duration, plural};
 use rumormill_ui::Switching;
@@ -165,11 +165,7 @@ impl<'a> Replay<'a> {
         let slot: RunSlot = Arc::new(Mutex::new(player.run_snapshot()));
         let (sender, commands) = mpsc::channel();
         // The player may have ended already.
-        let on_command = move |command: RunCommand| {
-            if let Some(command) = command.into_user() {
-                drop(sender.send(command));
-            }
-        };
+        let on_command = move |command| drop(sender.send(command));
         #[cfg(unix)]
         if self.file == Path::new("-") {
             // The recording has used up standard input, so the keys have to come from the terminal itself.
@@ -252,7 +248,7 @@ fn output_error(error: io::Error) -> CliError {
 fn play(
     player: &mut Player,
     slot: &RunSlot,
-    commands: &Receiver<UserCommand>,
+    commands: &Receiver<HostCommand>,
     shutdown: &Shutdown,
 ) -> Result<(), RecordingError> {
     let mut meter = LoadMeter::default();
@@ -273,7 +269,7 @@ fn play(
                 player.advance(last.elapsed())?;
                 last = Instant::now();
                 for command in std::iter::once(command).chain(commands.try_iter()) {
-                    player.handle(&command)?;
+                    player.perform(&command)?;
                 }
             }
             // A dashboard that ends triggers the shutdown.

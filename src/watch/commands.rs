@@ -2,9 +2,9 @@
 
 use crate::rpc::client::{CallError, Client};
 use rumormill_node::small_map::SmallMap;
+use rumormill_scenario::NodeCommand;
 use rumormill_scenario::class::{Aggregator, SourceName};
-use rumormill_scenario::node_command;
-use rumormill_scenario::state::model::{Node, Snapshot, UserCommand};
+use rumormill_scenario::state::model::{HostCommand, Node, Snapshot};
 use rumormill_scenario::values::format::plural;
 use std::sync::Arc;
 use tokio::sync::Mutex;
@@ -28,7 +28,7 @@ impl NodeCommands {
     }
 
     /// Carries out a command of the dashboard on the node that it is about. Returns a message for the user.
-    pub async fn run(&self, command: &UserCommand, aggregator: &Aggregator, snapshot: &Snapshot) -> Option<String> {
+    pub(crate) async fn perform(&self, command: &HostCommand, aggregator: &Aggregator, snapshot: &Snapshot) -> Option<String> {
         let node = target(command)?;
         let shown = snapshot.networks().find_map(|network| network.node(node));
         let client = match self.client_of(node, shown, aggregator).await {
@@ -38,10 +38,10 @@ impl NodeCommands {
 
         let name = shown.map_or("", |node| &node.name);
         Some(match send(&client, command).await? {
-            Ok(()) if let UserCommand::Mine { blocks, .. } = command => {
+            Ok(()) if let HostCommand::Mine { blocks, .. } = command => {
                 format!("{name} has mined {}", plural((*blocks).into(), "block", "blocks"))
             }
-            Ok(()) => match node_command(command, |_| None) {
+            Ok(()) => match NodeCommand::of(command, |_| None) {
                 Some(Ok(command)) => format!("{name} {}", command.description),
                 _ => format!("{name}: done"),
             },
@@ -111,33 +111,33 @@ impl NodeCommands {
 }
 
 /// The node that carries out a command; `None` if it is not one that [`send`] knows.
-fn target(command: &UserCommand) -> Option<u32> {
+fn target(command: &HostCommand) -> Option<u32> {
     match command {
-        UserCommand::Publish(node)
-        | UserCommand::Pay { node, .. }
-        | UserCommand::Replace { node, .. }
-        | UserCommand::Mine { node, .. }
-        | UserCommand::Connect { node, .. }
-        | UserCommand::Forget { node, .. }
-        | UserCommand::Disconnect { node, .. }
-        | UserCommand::Ban { node, .. }
-        | UserCommand::Unban { node, .. } => Some(*node),
+        HostCommand::Publish(node)
+        | HostCommand::Pay { node, .. }
+        | HostCommand::Replace { node, .. }
+        | HostCommand::Mine { node, .. }
+        | HostCommand::Connect { node, .. }
+        | HostCommand::Forget { node, .. }
+        | HostCommand::Disconnect { node, .. }
+        | HostCommand::Ban { node, .. }
+        | HostCommand::Unban { node, .. } => Some(*node),
         _ => None,
     }
 }
 
 /// `None` if the command has no method.
-async fn send(client: &Client, command: &UserCommand) -> Option<Result<(), CallError>> {
+async fn send(client: &Client, command: &HostCommand) -> Option<Result<(), CallError>> {
     Some(match command {
-        UserCommand::Publish(_) => client.net_publish("test", "message", "test").await,
-        UserCommand::Pay { to, amount, fee, .. } => client.node_pay(to, *amount, *fee).await,
-        UserCommand::Replace { transfer, .. } => client.replace_node_payment(transfer).await.map(drop),
-        UserCommand::Mine { blocks, .. } => client.mining_mine(*blocks).await,
-        UserCommand::Connect { address, .. } => client.net_connect(address).await,
-        UserCommand::Forget { address, .. } => client.net_forget(address).await,
-        UserCommand::Disconnect { id, .. } => client.net_disconnect(id).await,
-        UserCommand::Ban { id, duration, .. } => client.net_ban(id, *duration).await,
-        UserCommand::Unban { id, .. } => client.net_unban(id).await,
+        HostCommand::Publish(_) => client.net_publish("test", "message", "test").await,
+        HostCommand::Pay { to, amount, fee, .. } => client.node_pay(to, *amount, *fee).await,
+        HostCommand::Replace { transfer, .. } => client.replace_node_payment(transfer).await.map(drop),
+        HostCommand::Mine { blocks, .. } => client.mining_mine(*blocks).await,
+        HostCommand::Connect { address, .. } => client.net_connect(address).await,
+        HostCommand::Forget { address, .. } => client.net_forget(address).await,
+        HostCommand::Disconnect { id, .. } => client.net_disconnect(id).await,
+        HostCommand::Ban { id, duration, .. } => client.net_ban(id, *duration).await,
+        HostCommand::Unban { id, .. } => client.net_unban(id).await,
         _ => return None,
     })
 }

@@ -10,7 +10,7 @@ use crate::session::Outputs;
 use crate::session::display::DisplayArguments;
 use rumormill_node::proto::EventSink;
 use rumormill_scenario::class::{Aggregator, SourceName};
-use rumormill_scenario::state::model::{ClassTopology, NodeState, RunCommand, Snapshot, UserCommand};
+use rumormill_scenario::state::model::{ClassTopology, HostCommand, NodeState, Snapshot};
 use rumormill_scenario::state::{ConversationReader, Record, RunEvent};
 use std::path::Path;
 use std::sync::Arc;
@@ -73,8 +73,8 @@ impl RemoteNodes {
     }
 
     /// Runs a command in the background, so that a slow node doesn't hold up the next one.
-    pub(super) fn send(&mut self, command: RunCommand, outputs: Arc<Outputs>) {
-        if let RunCommand::User(UserCommand::Listen(link)) = command {
+    pub(super) fn send(&mut self, command: HostCommand, outputs: Arc<Outputs>) {
+        if let HostCommand::Listen(link) = command {
             return self.listen(link, outputs);
         }
 
@@ -84,10 +84,9 @@ impl RemoteNodes {
             let Some(run) = &outputs.state else { return };
             let snapshot = run.snapshot();
             let text = match command {
-                RunCommand::User(UserCommand::Dismiss(node)) => dismiss(node, &aggregator, &snapshot, &outputs),
-                RunCommand::User(command) => commands.run(&command, &aggregator, &snapshot).await,
-                RunCommand::Mining { node, is_on } => Some(commands.set_mining(node, is_on, &aggregator, &snapshot).await),
-                _ => None,
+                HostCommand::Dismiss(node) => dismiss(node, &aggregator, &snapshot, &outputs),
+                HostCommand::Mining { node, is_on, .. } => Some(commands.set_mining(node, is_on, &aggregator, &snapshot).await),
+                command => commands.perform(&command, &aggregator, &snapshot).await,
             };
             if let Some(text) = text {
                 outputs.control(RunEvent::Notice { text });

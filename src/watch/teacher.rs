@@ -12,9 +12,9 @@ use rumormill_node::chain::ChainSpec;
 use rumormill_node::net::Workers;
 use rumormill_node::proto::{Config, EventSink};
 use rumormill_scenario::class::{Aggregator, Class, ClassReport, Collector, Members};
-use rumormill_scenario::state::model::{Abilities, LogLevel, RunCommand, RunKind, UserCommand};
+use rumormill_scenario::state::model::{Abilities, HostCommand, LogLevel, RunKind};
 use rumormill_scenario::state::{Record, RunEvent, RunInfo, tee};
-use rumormill_scenario::{node_command, system_time};
+use rumormill_scenario::{NodeCommand, system_time};
 use std::net::{IpAddr, Ipv4Addr, SocketAddr, UdpSocket};
 use std::path::Path;
 use std::pin::pin;
@@ -52,11 +52,7 @@ pub(crate) async fn run(watch: &Watch<'_>, port: u16, shutdown: Shutdown) -> Res
     let abilities = Abilities { peers: true, joining: true, faults: true, ..Abilities::default() };
     let (sender, mut commands) = mpsc::unbounded_channel();
     // A command can arrive after the run has ended.
-    let on_command = move |command: RunCommand| {
-        if let Some(command) = command.into_user() {
-            drop(sender.send(command));
-        }
-    };
+    let on_command = move |command| drop(sender.send(command));
     session.show(&plan, abilities, on_command, shutdown.clone())?;
     teacher.remote.follow();
 
@@ -140,19 +136,19 @@ impl Teacher {
     }
 
     /// A command is for the class, for the teacher's own node, or for a node that is followed over RPC.
-    async fn run(&mut self, command: UserCommand, own_name: &str) {
+    async fn run(&mut self, command: HostCommand, own_name: &str) {
         if let Some(run) = &self.outputs.state
-            && let Some(Ok(text) | Err(text)) = self.class.run(&command, &run.snapshot(), system_time())
+            && let Some(Ok(text) | Err(text)) = self.class.perform(&command, &run.snapshot(), system_time())
         {
             self.outputs.control(RunEvent::Notice { text });
             self.update_class().await;
-        } else if let Some(Ok(own)) = node_command(&command, |_| None)
+        } else if let Some(Ok(own)) = NodeCommand::of(&command, |_| None)
             && own.node == 0
         {
             self.node.command(own.command);
             self.outputs.control(RunEvent::Notice { text: format!("{own_name} {}", own.description) });
         } else {
-            self.remote.send(command.into(), Arc::clone(&self.outputs));
+            self.remote.send(command, Arc::clone(&self.outputs));
         }
     }
 }

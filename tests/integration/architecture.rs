@@ -94,6 +94,26 @@ fn folders_use_only_those_below_them() {
     }
 }
 
+#[test]
+fn replaced_types_stay_in_compat() {
+    const REPLACED: [&str; 4] = ["UserCommand", "RunCommand", "into_user_command", "into_run_command"];
+
+    let mut conversions = 0;
+    for source in ["src", "scenario/src", "ui/src", "web/src"] {
+        for path in rust_files(&root().join(source)) {
+            let is_compat = path.strip_prefix(root()).unwrap().iter().any(|name| name == "compat" || name == "compat.rs");
+
+            for line in production_code(&path).lines() {
+                if REPLACED.iter().any(|name| line.contains(name)) && !line.starts_with("pub use crate::compat::") {
+                    assert!(is_compat, "{} should use `HostCommand`: {line}", path.display());
+                    conversions += 1;
+                }
+            }
+        }
+    }
+    assert!(conversions > 50, "{conversions}");
+}
+
 /// The layers of the state of a run.
 const STATE: [&str; 8] = ["limits", "model", "records", "topics", "fold", "diagnosis", "wording", "run_state"];
 

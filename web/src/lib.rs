@@ -19,7 +19,7 @@ use picture::Picture;
 use ratatui::layout::Rect;
 use rumormill_node::store::text_file::TextReader;
 use rumormill_scenario::recording::{Player, Reader};
-use rumormill_scenario::state::model::{Load, LogLevel, RunCommand, RunSnapshot, UserCommand};
+use rumormill_scenario::state::model::{HostCommand, Load, LogLevel, RunSnapshot};
 use rumormill_ui::{App, ColorDepth, Gesture, Input, Key, KeyCode, Options, ThemeName, TimeZone};
 use run::{Run, Settings};
 use std::io::Read;
@@ -185,8 +185,8 @@ impl Playground {
             self.show();
         }
         self.needs_drawing |= self.app.animate(passed);
-        if let Some(command) = self.app.take_due_command() {
-            self.execute(command.into());
+        if let Some(command) = self.app.due_command() {
+            self.execute(command);
         }
         Ok(wait.as_secs_f64() * 1_000.0)
     }
@@ -273,17 +273,17 @@ impl Playground {
     /// Passes something on to the dashboard. Returns whether the user wants to leave the run.
     fn respond(&mut self, gesture: &Gesture) -> bool {
         self.needs_drawing = true;
-        self.app.respond(gesture).is_some_and(|command| self.execute(command))
+        self.app.command_for(gesture).is_some_and(|command| self.execute(command))
     }
 
     /// Returns whether the user wants to leave the run.
-    fn execute(&mut self, command: RunCommand) -> bool {
-        let leaves = command == UserCommand::Quit.into();
+    fn execute(&mut self, command: HostCommand) -> bool {
+        let leaves = command == HostCommand::Quit;
         match &mut self.source {
             _ if leaves => {}
-            Source::Run(run) => run.simulation.execute(command),
+            Source::Run(run) => run.simulation.perform(command),
             // An error ends the replay with the next turn.
-            Source::Replay(player) => drop(command.into_user().map(|command| player.handle(&command))),
+            Source::Replay(player) => drop(player.perform(&command)),
             Source::Member(member) => member.execute(command),
         }
         self.show();
@@ -298,7 +298,7 @@ impl Playground {
 
     /// Pauses or continues a simulation or a replay. Unlike the key, it also works while a pop-up is open.
     pub fn toggle_pause(&mut self) {
-        self.execute(UserCommand::TogglePause.into());
+        self.execute(HostCommand::TogglePause);
     }
 
     /// Goes to a moment of a replay, or to a later one of a simulation, which pauses there. Returns whether it can: for an earlier moment,
@@ -311,7 +311,7 @@ impl Playground {
                 run.wanted_slide = None;
                 run.simulation.skip_to(moment);
             }
-            Source::Replay(_) => _ = self.execute(UserCommand::Seek(moment).into()),
+            Source::Replay(_) => _ = self.execute(HostCommand::Seek(moment)),
             Source::Run(_) | Source::Member(_) => return false,
         }
         true
@@ -343,7 +343,7 @@ impl Playground {
     /// What is wrong with the receiver or the amount.
     pub fn pay(&mut self, account: &str, amount: &str) -> Result<(), String> {
         let command = status::payment(&self.snapshot, account, amount)?;
-        self.execute(command.into());
+        self.execute(command);
         Ok(())
     }
 

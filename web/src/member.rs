@@ -13,11 +13,11 @@ use rumormill_node::store::MemoryStore;
 use rumormill_node::util::lock;
 use rumormill_node::wire::Message;
 use rumormill_scenario::class::{Feed, Instruction, Missed, NextLine, Reporter, WAITING};
-use rumormill_scenario::state::model::{Abilities, RunCommand, RunSnapshot, UserCommand};
+use rumormill_scenario::state::model::{Abilities, HostCommand, RunSnapshot};
 use rumormill_scenario::state::{
     ConversationReader, CurrentEvents, EventFold, EventQueue, Record, RunEvent, RunInfo, agent_with_name,
 };
-use rumormill_scenario::{NodeCommand, node_command, system_time};
+use rumormill_scenario::{NodeCommand, system_time};
 use serde_json::value::RawValue;
 use std::collections::VecDeque;
 use std::net::{Ipv4Addr, SocketAddr};
@@ -286,26 +286,24 @@ impl Member {
         self.fold.state.run_snapshot(now)
     }
 
-    pub(crate) fn execute(&mut self, command: RunCommand) {
+    pub(crate) fn execute(&mut self, command: HostCommand) {
         match command {
-            RunCommand::User(command) => self.command(&command),
-            RunCommand::Mining { is_on, .. } => {
+            HostCommand::Mining { is_on, .. } => {
                 self.simulation.command(OWN, Command::Mine(is_on.then_some(Mining { tries_per_second: Mining::DEFAULT_TRIES })));
                 let text = format!("{} {} mining", self.name, if is_on { "starts" } else { "stops" });
                 self.events.control(system_time(), RunEvent::Notice { text });
             }
-            // The others are for a cluster.
-            _ => {}
+            command => self.command(&command),
         }
     }
 
-    fn command(&mut self, command: &UserCommand) {
-        if let UserCommand::Listen(link) = command {
+    fn command(&mut self, command: &HostCommand) {
+        if let HostCommand::Listen(link) = command {
             self.conversation = link.clone().map(|(node, peer)| ConversationReader::new(node, peer));
             return;
         }
 
-        let text = match node_command(command, |_| None) {
+        let text = match NodeCommand::of(command, |_| None) {
             None => return,
             Some(Ok(NodeCommand { command, description, .. })) => {
                 self.simulation.command(OWN, command);

@@ -4,7 +4,7 @@ use crate::run::Run;
 use rumormill_node::chain::NodeId;
 use rumormill_scenario::limits::DEFAULT_FEE;
 use rumormill_scenario::preset::{Sequel, Stage};
-use rumormill_scenario::state::model::{Clock, ClockMode, Payment, Snapshot, UserCommand};
+use rumormill_scenario::state::model::{Clock, ClockMode, HostCommand, Payment, Snapshot};
 use rumormill_scenario::values::{format, parse_coins};
 use rumormill_ui::App;
 use serde_json::{Value, json};
@@ -113,7 +113,7 @@ fn account(snapshot: &Snapshot) -> Option<Value> {
 }
 
 /// The command for what a member has entered in the form.
-pub(crate) fn payment(snapshot: &Snapshot, account: &str, amount: &str) -> Result<UserCommand, String> {
+pub(crate) fn payment(snapshot: &Snapshot, account: &str, amount: &str) -> Result<HostCommand, String> {
     let (name, to) = snapshot.others.iter().find(|(_, id)| id == account).cloned().ok_or("Choose a receiver.")?;
     // Many phones have only a comma on their keypad.
     let amount = parse_coins(&amount.trim().replace(',', ".")).ok().filter(|amount| *amount > 0);
@@ -123,5 +123,5 @@ pub(crate) fn payment(snapshot: &Snapshot, account: &str, amount: &str) -> Resul
         let [balance, amount, fee] = [balance, amount, DEFAULT_FEE].map(format::coins);
         return Err(format!("You have {balance} coins, and need {amount} and the fee of {fee}."));
     }
-    Ok(UserCommand::Pay { node: 0, to, name, amount, fee: DEFAULT_FEE })
+    Ok(HostCommand::Pay { node: 0, to, name, amount, fee: DEFAULT_FEE })
 }

@@ -3,7 +3,7 @@
 use crate::preset::lessons::LessonRuns;
 use crate::preset::variable::{UNKNOWN, fill};
 use crate::preset::{Comparison, Mention, Moment, Preset, Scene, Stage, StageFigure, StagePanel, Subject};
-use crate::state::model::{Abilities, ClockMode, Snapshot, UserCommand};
+use crate::state::model::{Abilities, ClockMode, HostCommand, Snapshot};
 use rumormill_node::util::sanitize;
 use std::sync::Arc;
 
@@ -47,20 +47,20 @@ impl LessonProgress {
     }
 
     /// Converts the number of a slide to the one that it has in the current run.
-    pub(super) fn localize(&self, command: UserCommand) -> UserCommand {
+    pub(super) fn localize(&self, command: HostCommand) -> HostCommand {
         match command {
-            UserCommand::Slide(slide) => UserCommand::Slide(slide.saturating_sub(self.earlier_slides())),
+            HostCommand::Slide(slide) => HostCommand::Slide(slide.saturating_sub(self.earlier_slides())),
             other => other,
         }
     }
 
     /// Whether a command goes on from the last slide of a run.
-    pub(super) fn ends_run(command: &UserCommand, run: &Snapshot) -> bool {
-        let Some(stage) = &run.stage else { return *command == UserCommand::Slide(run.slide + 1) };
+    pub(super) fn ends_run(command: &HostCommand, run: &Snapshot) -> bool {
+        let Some(stage) = &run.stage else { return *command == HostCommand::Slide(run.slide + 1) };
         match command {
-            UserCommand::Slide(slide) => stage.is_over() && *slide == run.slide + 1,
+            HostCommand::Slide(slide) => stage.is_over() && *slide == run.slide + 1,
             // After leaving the script, this key lets the user go on watching.
-            UserCommand::TogglePause => stage.end.is_some() && run.waits_for_reader(),
+            HostCommand::TogglePause => stage.end.is_some() && run.waits_for_reader(),
             _ => false,
         }
     }

@@ -6,7 +6,7 @@ use super::{Readers, RunListener, RunSettings, SavePresetAs, Scenario, ScenarioR
 use crate::measure::{Outcome, SpeedMeter};
 use crate::preset::lessons::LessonRuns;
 use crate::preset::{EngineKind, Preset, TimelineEntry};
-use crate::state::model::{RunCommand, RunSnapshot, Snapshot, UserCommand};
+use crate::state::model::{HostCommand, RunSnapshot, Snapshot};
 use crate::state::{EventFold, EventQueue, Record, RunEvent, RunInfo};
 use crate::values::Speed;
 use rumormill_node::proto::Time;
@@ -173,20 +173,9 @@ impl LiveSimulation {
         self.fold.state.run_snapshot(*lock(&self.collector.now))
     }
 
-    /// Carries out any command.
-    pub fn execute(&mut self, command: RunCommand) {
-        match command {
-            RunCommand::User(command) => self.command(command),
-            // Both runs are over.
-            _ if self.lesson.as_ref().is_some_and(|lesson| lesson.part() == Part::Answer) => {}
-            command => {
-                self.runner.handle_command(command.into());
-                self.collect();
-            }
-        }
-    }
-
-    pub fn command(&mut self, command: UserCommand) {
+    /// Carries out a command. A later snapshot has the answer.
+    #[doc(hidden)]
+    pub fn perform(&mut self, command: HostCommand) {
         let Some(mut lesson) = self.lesson.take() else {
             self.runner.handle_command(command.into());
             return self.collect();
@@ -203,7 +192,7 @@ impl LiveSimulation {
                 self.runner.presenter.pause(&self.runner.cluster);
             }
         } else {
-            self.command(command);
+            self.perform(command);
         }
         self.lesson = Some(lesson);
     }

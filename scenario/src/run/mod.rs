@@ -27,6 +27,7 @@ mod judge;
 mod lesson;
 mod listener;
 mod live_simulation;
+mod node_command;
 mod node_factory;
 mod pace;
 mod presenter;
@@ -42,13 +43,15 @@ mod shrink;
 mod story;
 mod user_changes;
 
+pub use crate::compat::hosts::node_command;
 pub use backend::{Action, Backend, NodeAction, SimulationBackend, clock_lead, system_time};
 #[cfg(feature = "tcp")]
 pub use backend::{CHILD_COMMAND, DeletionWatch, Heartbeat, NodeClients, RunDirectory, SocketBackend, read_setup, run_child};
-pub use commands::{CommandRequest, NodeCommand, node_command, supported_controls};
+pub use commands::{CommandRequest, supported_controls};
 pub use faults::FaultScheduler;
 pub use listener::RunListener;
 pub use live_simulation::{LiveSimulation, SaveRun, SaveRunAs};
+pub use node_command::NodeCommand;
 pub use node_factory::{NodeFactory, NodePlan, genesis_spec, node_keys, node_seed};
 #[cfg(feature = "tcp")]
 pub use reorg::reorg;

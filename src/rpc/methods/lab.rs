@@ -6,18 +6,19 @@ use super::{Call, NoParameters, Registry, RpcError, find_node};
 use rumormill_node::proto::Command;
 use rumormill_scenario::limits::DEFAULT_MISCONDUCT;
 use rumormill_scenario::preset::Fault;
-use rumormill_scenario::state::model::{FaultLine, Misconduct, RunCommand, Snapshot, UserCommand};
+use rumormill_scenario::state::model::{FaultLine, HostCommand, Misconduct, Snapshot};
 use rumormill_scenario::values::{LinkChange, parse_share};
 use rumormill_scenario::{CommandRequest, read_fault};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
+use tokio::sync::oneshot;
 
 const FAULT: &str = "\
 Injects any fault that a preset's timeline supports. It also changes the network: `add=n3 to=n1` adds a node, `remove=n0` removes one, \
 `link=n0 to=n2` connects two nodes, and `unlink=n0 to=n2` disconnects them.";
 const MISBEHAVE: &str = "\
-Makes an honest node break the rules. This is listed and undone like a fault. When it ends, the bans that the node has earned are lifted.";
+Makes an honest node break the rules. This is listed and undone like a fault. When it ends, its peers lift their bans and reset its reputation.";
 const REORG: &str = "Replaces a node's last blocks with a longer branch of empty ones. Returns once the branch is stored.";
 
 pub(super) fn add(methods: &mut Registry) {
@@ -48,14 +49,11 @@ pub(super) fn add(methods: &mut Registry) {
 
 impl<P> Call<P> {
     /// Has the cluster carry out a command. Returns what it did, in words.
-    async fn run(&self, command: UserCommand) -> Result<String, RpcError> {
-        self.run_any(command.into()).await
-    }
-
-    async fn run_any(&self, command: RunCommand) -> Result<String, RpcError> {
+    async fn run(&self, command: HostCommand) -> Result<String, RpcError> {
         let run = self.server.commands.as_ref().ok_or(RpcError::Unsupported("this is a single node: use `rumormill cluster`"))?;
-        let (request, reply) = CommandRequest::awaited(command);
-        run(request);
+        let (sender, reply) = oneshot::channel();
+        // The client may have left.
+        run(CommandRequest::answering(command, move |answer| drop(sender.send(answer))));
         reply.await.map_err(|_| RpcError::Rejected("the run has ended".to_owned()))?.map_err(RpcError::Rejected)
     }
 
@@ -149,7 +147,7 @@ async fn link(call: Call<LinkParameters>) -> Result<String, RpcError> {
     };
     let from = call.index(from)?;
     let to = to.as_ref().map(|name| call.index(name)).transpose()?;
-    call.run(UserCommand::inject(Fault::link(from, to, change), seconds.map(Duration::from_secs))).await
+    call.run(HostCommand::inject(Fault::link(from, to, change), seconds.map(Duration::from_secs))).await
 }
 
 #[derive(Deserialize, JsonSchema)]
@@ -168,7 +166,7 @@ async fn partition(call: Call<Partition>) -> Result<String, RpcError> {
     if group.is_empty() {
         return Err(RpcError::Parameters("nodes is empty: name the nodes on one side".to_owned()));
     }
-    call.run(UserCommand::inject(Fault::separate(group), call.parameters.seconds.map(Duration::from_secs))).await
+    call.run(HostCommand::inject(Fault::separate(group), call.parameters.seconds.map(Duration::from_secs))).await
 }
 
 #[derive(Deserialize, JsonSchema)]
@@ -181,11 +179,11 @@ struct Kill {
 
 async fn kill(call: Call<Kill>) -> Result<String, RpcError> {
     let node = call.node()?.index;
-    call.run(UserCommand::inject(Fault::Kill(node.into()), call.parameters.seconds.map(Duration::from_secs))).await
+    call.run(HostCommand::inject(Fault::Kill(node.into()), call.parameters.seconds.map(Duration::from_secs))).await
 }
 
 async fn restart(call: Call<NoParameters>) -> Result<String, RpcError> {
-    call.run(UserCommand::inject(Fault::Restart(call.node()?.index.into()), None)).await
+    call.run(HostCommand::inject(Fault::Restart(call.node()?.index.into()), None)).await
 }
 
 #[derive(Deserialize, JsonSchema)]
@@ -201,7 +199,7 @@ struct Misbehave {
 
 async fn misbehave(call: Call<Misbehave>) -> Result<String, RpcError> {
     let duration = call.parameters.seconds.map_or(DEFAULT_MISCONDUCT, Duration::from_secs);
-    call.run_any(RunCommand::Misbehave { node: call.node()?.index, how: call.parameters.how, duration }).await
+    call.run(HostCommand::Misbehave { node: call.node()?.index, how: call.parameters.how, duration }).await
 }
 
 #[derive(Deserialize, JsonSchema)]
@@ -219,7 +217,8 @@ async fn fault(call: Call<AnyFault>) -> Result<String, RpcError> {
 
     // The text as it stands goes first, because a node's name may look like any other value.
     let fault = read_fault(text, nodes).or_else(|_| read_fault(&with_numbered_nodes(&snapshot, text), nodes));
-    call.run(UserCommand::Inject(fault.map_err(RpcError::Parameters)?)).await
+    let fault = fault.map_err(RpcError::Parameters)?;
+    call.run(HostCommand::inject(fault.kind, fault.duration)).await
 }
 
 /// Replaces the names, ids and addresses of nodes in a fault with the `n3` that [`read_fault`] knows.
@@ -251,7 +250,7 @@ struct Undo {
 }
 
 async fn undo(call: Call<Undo>) -> Result<String, RpcError> {
-    call.run(UserCommand::Undo(call.parameters.fault)).await
+    call.run(HostCommand::Undo(call.parameters.fault)).await
 }
 
 #[derive(Deserialize, JsonSchema)]
@@ -272,7 +271,7 @@ async fn reorg(call: Call<Depth>) -> Result<String, RpcError> {
 }
 
 async fn snapshot(call: Call<NoParameters>) -> Result<String, RpcError> {
-    call.run(UserCommand::SaveChains).await
+    call.run(HostCommand::SaveChains).await
 }
 
 #[derive(Deserialize, JsonSchema)]
@@ -283,7 +282,7 @@ struct SnapshotNumber {
 }
 
 async fn revert(call: Call<SnapshotNumber>) -> Result<String, RpcError> {
-    call.run(UserCommand::RestoreChains(call.parameters.snapshot)).await
+    call.run(HostCommand::RestoreChains(call.parameters.snapshot)).await
 }
 
 #[cfg(test)]

@@ -16,7 +16,7 @@ use crate::shutdown::{Reason, Shutdown};
 use rumormill_scenario::preset::TimelineEntry;
 use rumormill_scenario::run::{SavePresetAs, save_preset_as};
 use rumormill_scenario::state::RunEvent;
-use rumormill_scenario::state::model::RunCommand;
+use rumormill_scenario::state::model::HostCommand;
 use rumormill_scenario::{Backend, CommandRequest, Scenario, Speed, supported_controls};
 use std::path::Path;
 use std::sync::Arc;
@@ -57,7 +57,7 @@ impl RunningCluster {
 
         let abilities = supported_controls(plan.preset.engine, settings.readonly);
         // The run may have ended already.
-        let on_command = move |command: RunCommand| drop(sender.send(command.into()));
+        let on_command = move |command: HostCommand| drop(sender.send(command.into()));
         session.show(&plan.session, abilities, on_command, shutdown.clone())?;
 
         Ok(Self { backend, session, invitation, rpc, commands })

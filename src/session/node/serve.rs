@@ -11,11 +11,11 @@ use crate::shutdown::{Reason, Shutdown};
 use crate::timer;
 use rumormill_node::Node;
 use rumormill_node::proto::{Command, Counters, Mining};
+use rumormill_scenario::NodeCommand;
 use rumormill_scenario::class::Instruction;
-use rumormill_scenario::state::model::{RunCommand, UserCommand};
+use rumormill_scenario::state::model::HostCommand;
 use rumormill_scenario::state::{ConversationReader, RunEvent};
 use rumormill_scenario::values::format::plural;
-use rumormill_scenario::{NodeCommand, node_command};
 use std::pin::pin;
 use std::time::Duration;
 use tokio::time::{Instant, Interval};
@@ -45,10 +45,8 @@ pub(super) async fn serve(
             biased;
             reason = &mut shut_down => return reason,
             Some(command) = commands.recv() => match command {
-                RunCommand::User(command) => handler.perform(command),
-                RunCommand::Mining { is_on, .. } => drop(unless_shut_down(shutdown, handler.set_mining(is_on)).await),
-                // The others are for a cluster.
-                _ => {}
+                HostCommand::Mining { is_on, .. } => drop(unless_shut_down(shutdown, handler.set_mining(is_on)).await),
+                command => handler.perform(command),
             },
             Some(instruction) = instructions.recv() => match instruction {
                 Instruction::Show(control) => outputs.control(control),
@@ -93,11 +91,11 @@ impl<'a> CommandHandler<'a> {
         Self { node, name, outputs, payments, speed_before_stop: None, conversation: None, conversation_timer }
     }
 
-    fn perform(&mut self, command: UserCommand) {
+    fn perform(&mut self, command: HostCommand) {
         match command {
-            UserCommand::ToggleTraffic => self.toggle_payments(),
-            UserCommand::Mine { blocks, .. } => self.mine(blocks.into()),
-            UserCommand::Listen(link) => {
+            HostCommand::ToggleTraffic => self.toggle_payments(),
+            HostCommand::Mine { blocks, .. } => self.mine(blocks.into()),
+            HostCommand::Listen(link) => {
                 self.conversation = link.map(|(node, peer)| ConversationReader::new(node, peer));
                 self.conversation_timer.reset_immediately();
             }
@@ -138,8 +136,8 @@ impl<'a> CommandHandler<'a> {
     }
 
     /// Ignores commands that only a cluster has.
-    fn pass_to_node(&self, command: &UserCommand) {
-        match node_command(command, |_| None) {
+    fn pass_to_node(&self, command: &HostCommand) {
+        match NodeCommand::of(command, |_| None) {
             Some(Ok(NodeCommand { command, description, .. })) => {
                 self.node.command(command);
                 self.notify(format!("{} {description}", self.name));

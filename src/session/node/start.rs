@@ -22,7 +22,7 @@ use rumormill_node::store::limits::CHAIN_FILE;
 use rumormill_node::store::plot_file::{self, PlotFile};
 use rumormill_scenario::class::{Follower, Instruction, Reporter};
 use rumormill_scenario::run::DeletionWatch;
-use rumormill_scenario::state::model::{Abilities, RunCommand};
+use rumormill_scenario::state::model::{Abilities, HostCommand};
 use rumormill_scenario::{NodeClients, system_time};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -32,7 +32,7 @@ pub(super) struct RunningNode {
     pub node: Node,
     pub rpc: Option<RpcServer>,
     /// From its own dashboard.
-    pub commands: UnboundedReceiver<RunCommand>,
+    pub commands: UnboundedReceiver<HostCommand>,
     /// From the dashboard of the class that it has joined.
     pub instructions: UnboundedReceiver<Instruction>,
     /// Carries out the orders among them.

@@ -1,11 +1,32 @@
-//! The methods of earlier releases, for programs that can only carry out a [`UserCommand`]. They aren't offered the other actions.
+//! The methods that return a released command. Their callers declare nothing, so the method that they call stands for that.
 
 use super::App;
 use crate::keys::{Gesture, Input};
+use crate::state::host::Host;
 use rumormill_scenario::state::model::{RunCommand, Snapshot, UserCommand};
 use std::sync::Arc;
 
+/// A program that takes a [`RunCommand`].
+pub(crate) const RUN_COMMAND_HOST: Host =
+    Host { takes: |command| command.clone().into_run_command(0).is_some(), keeps_time: true };
+
+/// A program that takes only a [`UserCommand`]. It may never call [`App::animate`].
+pub(crate) const USER_COMMAND_HOST: Host =
+    Host { takes: |command| command.clone().into_user_command(0).is_some(), keeps_time: false };
+
 impl App {
+    /// Handles whatever the user does. Returns the command that the run has to carry out, if any.
+    pub fn respond(&mut self, gesture: &Gesture) -> Option<RunCommand> {
+        self.set_host(RUN_COMMAND_HOST);
+        self.command_for(gesture)?.into_run_command(self.shown().next_index())
+    }
+
+    /// The command that autoplay has for the run, once. Ask for it after [`animate`](Self::animate).
+    pub const fn take_due_command(&mut self) -> Option<UserCommand> {
+        let Some(slide) = self.due_slide.take() else { return None };
+        Some(UserCommand::Slide(slide))
+    }
+
     /// [`set_run_snapshot`](Self::set_run_snapshot) without the further facts, so the Sync view shows less.
     #[deprecated(since = "0.1.6", note = "use `set_run_snapshot`")]
     pub fn set_snapshot(&mut self, snapshot: Arc<Snapshot>) -> bool {
@@ -15,28 +36,23 @@ impl App {
     /// [`respond`](Self::respond) for an input.
     #[deprecated(since = "0.1.6", note = "use `respond`")]
     pub fn handle(&mut self, input: &Input) -> Option<UserCommand> {
-        self.respond_within_limits(&input.clone().into())?.into_user()
+        self.user_command_for(&input.clone().into())
     }
 
     /// [`respond`](Self::respond) for a [`Gesture::Action`].
     #[deprecated(since = "0.1.6", note = "use `respond`")]
     pub fn trigger(&mut self, name: &str) -> Option<UserCommand> {
-        self.respond_within_limits(&Gesture::Action(name.to_owned()))?.into_user()
+        self.user_command_for(&Gesture::Action(name.to_owned()))
     }
 
     /// [`respond`](Self::respond) for a [`Gesture::Command`].
     #[deprecated(since = "0.1.6", note = "use `respond`")]
     pub fn run_command(&mut self, text: &str) -> Option<UserCommand> {
-        self.respond_within_limits(&Gesture::Command(text.to_owned()))?.into_user()
+        self.user_command_for(&Gesture::Command(text.to_owned()))
     }
 
-    /// Only ever returns a [`RunCommand::User`].
-    pub(crate) fn respond_within_limits(&mut self, gesture: &Gesture) -> Option<RunCommand> {
-        self.ui.play.is_limited = true;
-        let mut command = self.dispatch(gesture);
-        if command.take_if(|command| !matches!(command, RunCommand::User(_))).is_some() {
-            self.notices.message = Some("this program cannot do that".to_owned());
-        }
-        self.finish(command)
+    fn user_command_for(&mut self, gesture: &Gesture) -> Option<UserCommand> {
+        self.set_host(USER_COMMAND_HOST);
+        self.command_for(gesture)?.into_user_command(self.shown().next_index())
     }
 }

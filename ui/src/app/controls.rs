@@ -7,7 +7,7 @@ use crate::keys::{Action, InputMode};
 use crate::panels::footer::has_use;
 use crate::state::location::Overlay;
 use crate::state::pacing::Approach;
-use rumormill_scenario::state::model::RunCommand;
+use rumormill_scenario::state::model::HostCommand;
 
 impl App {
     /// The actions that apply to the current view, by their names in the configuration.
@@ -16,14 +16,14 @@ impl App {
     }
 
     /// Cancels a pop-up or a text input, and performs one of the [`actions`](Self::actions). Does nothing for another name.
-    pub(super) fn press_control(&mut self, name: &str) -> Option<RunCommand> {
+    pub(super) fn press_control(&mut self, name: &str) -> Option<HostCommand> {
         let action = self.applicable().find(|action| action.name() == name)?;
         self.uncover_page();
         self.act(action)
     }
 
     /// Cancels a pop-up or a text input, and runs a text as the command line does.
-    pub(super) fn enter_command(&mut self, text: &str) -> Option<RunCommand> {
+    pub(super) fn enter_command(&mut self, text: &str) -> Option<HostCommand> {
         self.uncover_page();
         self.notices.message = None;
         let outcome = command_line::run(text, &mut self.ui);

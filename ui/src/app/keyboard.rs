@@ -7,7 +7,7 @@ use crate::input::outcome::Outcome;
 use crate::input::popup::PopUp;
 use crate::keys::{Action, CONTROL_C, Input, InputMode, Key, KeyCode};
 use crate::state::Switching;
-use rumormill_scenario::state::model::RunCommand;
+use rumormill_scenario::state::model::HostCommand;
 
 impl App {
     /// Whether a key requests to suspend the process (Ctrl-Z).
@@ -32,7 +32,7 @@ impl App {
         has_picker || has_description || self.ui.location.is_covered()
     }
 
-    pub(super) fn handle_key(&mut self, key: Key) -> Option<RunCommand> {
+    pub(super) fn handle_key(&mut self, key: Key) -> Option<HostCommand> {
         let mode = self.input_mode();
         if key == CONTROL_C && (mode.takes_text() || mode == InputMode::PopUp) {
             return self.leave_field();
@@ -56,13 +56,13 @@ impl App {
     }
 
     /// Also leaves a text on the stage behind this one, so that the next Ctrl-C quits.
-    fn leave_field(&mut self) -> Option<RunCommand> {
+    fn leave_field(&mut self) -> Option<HostCommand> {
         let command = self.act(if self.popup.is_some() { Action::Cancel } else { Action::CancelInput });
         self.stage.stop_typing();
         command
     }
 
-    pub(super) fn handle_alt(&mut self, key: Key) -> Option<RunCommand> {
+    pub(super) fn handle_alt(&mut self, key: Key) -> Option<HostCommand> {
         if !self.input_mode().takes_text() {
             return None;
         }
@@ -76,12 +76,12 @@ impl App {
         edits_number || self.input_mode().takes_text()
     }
 
-    /// Programs with the methods of earlier releases may never let time pass, so all their keys count.
+    /// Without time, a slide would stay unread forever.
     fn is_meant_for_previous_slide(&self, action: Action) -> bool {
-        action == Action::NextStep && self.playback.has_unread_slide() && !self.ui.play.is_limited
+        action == Action::NextStep && self.playback.has_unread_slide() && self.ui.host.keeps_time
     }
 
-    fn type_char(&mut self, character: char) -> Option<RunCommand> {
+    fn type_char(&mut self, character: char) -> Option<HostCommand> {
         if let Some(popup) = &mut self.popup {
             popup.type_char(character);
             return None;
@@ -90,7 +90,7 @@ impl App {
         self.insert(character.encode_utf8(&mut [0; 4]))
     }
 
-    fn insert(&mut self, text: &str) -> Option<RunCommand> {
+    fn insert(&mut self, text: &str) -> Option<HostCommand> {
         if let Some(picker) = &mut self.picker {
             picker.insert(text);
             return None;
@@ -106,7 +106,7 @@ impl App {
         self.apply(outcome)
     }
 
-    pub(super) fn paste(&mut self, text: &str) -> Option<RunCommand> {
+    pub(super) fn paste(&mut self, text: &str) -> Option<HostCommand> {
         let text = text.trim_end_matches(['\r', '\n']);
         self.notices.message = None;
         if let Some(popup) = &mut self.popup {

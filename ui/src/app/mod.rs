@@ -10,7 +10,7 @@
 //! | A request for a frame | `draw`, and `announcement` for screen readers |
 
 mod announcement;
-mod compat;
+pub(crate) mod compat;
 mod controls;
 mod draw;
 mod failures;
@@ -27,6 +27,7 @@ use crate::input::popup::PopUp;
 use crate::keys::KeyMap;
 use crate::picker::Picker;
 use crate::stage::StageState;
+use crate::state::host::Host;
 use crate::state::location::{Overlay, Screen};
 use crate::state::{Hit, Switching, UiState};
 use crate::style::glyphs::Glyphs;
@@ -43,7 +44,7 @@ use notices::Notices;
 use options::Options;
 use ratatui::layout::Rect;
 use rumormill_scenario::preset::gallery::Choice;
-use rumormill_scenario::state::model::{RunCommand, RunSnapshot, Snapshot, UserCommand};
+use rumormill_scenario::state::model::{HostCommand, RunSnapshot, Snapshot};
 use std::sync::Arc;
 use std::time::Duration;
 use story::Story;
@@ -74,8 +75,8 @@ pub struct App {
     hits: Vec<(Rect, Hit)>,
     announced: Announced,
 
-    /// What autoplay wants the run to do, until it is taken.
-    due_command: Option<UserCommand>,
+    /// The slide that autoplay wants the run to go to, until it is taken.
+    due_slide: Option<u32>,
     /// A text for the clipboard, until it is taken.
     pub copied: Option<String>,
 }
@@ -99,6 +100,10 @@ impl App {
     pub fn set_switching(&mut self, switching: Switching) {
         self.ui.switching = switching;
         self.picker = (switching == Switching::BeforeFirstRun).then(|| Picker::new(&self.ui));
+    }
+
+    pub(crate) const fn set_host(&mut self, host: Host) {
+        self.ui.host = host;
     }
 
     /// What the user has picked in place of this run.
@@ -191,7 +196,9 @@ impl App {
         }
 
         let Some(outcome) = self.playback.advance_autoplay(&mut self.ui, by) else { return false };
-        self.due_command = self.apply(outcome).and_then(RunCommand::into_user);
+        if let Some(HostCommand::Slide(slide)) = self.apply(outcome) {
+            self.due_slide = Some(slide);
+        }
         true
     }
 
@@ -221,8 +228,9 @@ impl App {
     }
 
     /// The command that autoplay has for the run, once. Ask for it after [`animate`](Self::animate).
-    pub const fn take_due_command(&mut self) -> Option<UserCommand> {
-        self.due_command.take()
+    #[doc(hidden)]
+    pub fn due_command(&mut self) -> Option<HostCommand> {
+        self.due_slide.take().map(HostCommand::Slide)
     }
 
     /// What is on the screen, which may be an earlier moment of the run.

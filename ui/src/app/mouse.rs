@@ -4,13 +4,13 @@ use super::App;
 use crate::keys::Action;
 use crate::state::Hit;
 use crate::state::location::Overlay;
-use rumormill_scenario::state::model::RunCommand;
+use rumormill_scenario::state::model::HostCommand;
 
 /// Rows that the mouse wheel scrolls by.
 const WHEEL_ROWS: usize = 3;
 
 impl App {
-    pub(super) fn click(&mut self, position: (u16, u16)) -> Option<RunCommand> {
+    pub(super) fn click(&mut self, position: (u16, u16)) -> Option<HostCommand> {
         if self.picker.is_some() {
             return self.click_over_picker(position);
         }
@@ -54,7 +54,7 @@ impl App {
         None
     }
 
-    fn click_over_picker(&mut self, position: (u16, u16)) -> Option<RunCommand> {
+    fn click_over_picker(&mut self, position: (u16, u16)) -> Option<HostCommand> {
         match self.hit_at(position, |_| true)? {
             Hit::Row(row) => self.picker.as_mut()?.select(row),
             Hit::Action(action) => return self.act(action),
@@ -64,7 +64,7 @@ impl App {
     }
 
     /// A click beside the menu closes it.
-    fn click_over_menu(&mut self, position: (u16, u16)) -> Option<RunCommand> {
+    fn click_over_menu(&mut self, position: (u16, u16)) -> Option<HostCommand> {
         match self.hit_at(position, |_| true) {
             Some(Hit::Menu) => None,
             Some(Hit::Action(action)) => self.act(action),
@@ -77,7 +77,7 @@ impl App {
     }
 
     /// Selects the node, link or peer under the mouse, and opens its menu.
-    pub(super) fn right_click(&mut self, position: (u16, u16)) -> Option<RunCommand> {
+    pub(super) fn right_click(&mut self, position: (u16, u16)) -> Option<HostCommand> {
         let has_menu = self.keys.enabled(self.input_mode(), &self.ui.snapshot).any(|action| action == Action::Menu);
         if self.is_asking() || !has_menu {
             return None;

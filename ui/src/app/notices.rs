@@ -3,7 +3,7 @@
 //! Their time is counted in snapshots, of which there are four a second, regardless of the run's speed.
 
 use crate::state::UiState;
-use rumormill_scenario::state::model::{RunCommand, Snapshot, UserCommand};
+use rumormill_scenario::state::model::{HostCommand, Snapshot};
 
 /// For a notice and for the meaning of the selection: six seconds.
 const NOTICE_SNAPSHOTS: u8 = 24;
@@ -74,9 +74,9 @@ impl Notices {
     }
 
     /// The run answers a command with a notice, unless that only concerns its pace.
-    pub(super) const fn await_result(&mut self, command: &RunCommand) {
-        use UserCommand::{Slide, Speed, TogglePause};
-        self.awaits_notice = !matches!(command, RunCommand::User(TogglePause | Speed(_) | Slide(_)));
+    pub(super) const fn await_result(&mut self, command: &HostCommand) {
+        use HostCommand::{Slide, Speed, TogglePause};
+        self.awaits_notice = !matches!(command, TogglePause | Speed(_) | Slide(_));
     }
 
     pub(super) const fn withdraw_notice(&mut self) {

@@ -20,17 +20,17 @@ use crate::stage;
 use crate::state::location::{Location, Overlay, Screen};
 use crate::state::{Switching, UiState};
 use crate::view_id::ViewId;
-use rumormill_scenario::state::model::{RunCommand, UserCommand};
+use rumormill_scenario::state::model::HostCommand;
 
 impl App {
     /// Handles whatever the user does. Returns the command that the run has to carry out, if any.
-    pub fn respond(&mut self, gesture: &Gesture) -> Option<RunCommand> {
-        self.ui.play.is_limited = false;
+    #[doc(hidden)]
+    pub fn command_for(&mut self, gesture: &Gesture) -> Option<HostCommand> {
         let command = self.dispatch(gesture);
         self.finish(command)
     }
 
-    pub(super) fn dispatch(&mut self, gesture: &Gesture) -> Option<RunCommand> {
+    fn dispatch(&mut self, gesture: &Gesture) -> Option<HostCommand> {
         match gesture {
             Gesture::Input(input) => self.handle_input(input),
             Gesture::Alt(key) => self.handle_alt(*key),
@@ -40,7 +40,7 @@ impl App {
         }
     }
 
-    fn handle_input(&mut self, input: &Input) -> Option<RunCommand> {
+    fn handle_input(&mut self, input: &Input) -> Option<HostCommand> {
         match *input {
             Input::Key(key) => self.handle_key(key),
             Input::Click { column, row } => self.click((column, row)),
@@ -73,7 +73,7 @@ impl App {
     }
 
     /// Performs the action that the user has chosen, in place of the last message and the description.
-    pub(super) fn act(&mut self, action: Action) -> Option<RunCommand> {
+    pub(super) fn act(&mut self, action: Action) -> Option<HostCommand> {
         let was_described = self.notices.description(&self.ui).is_some();
         self.notices.dismiss();
         match action {
@@ -87,7 +87,7 @@ impl App {
         }
     }
 
-    pub(super) fn perform(&mut self, action: Action) -> Option<RunCommand> {
+    pub(super) fn perform(&mut self, action: Action) -> Option<HostCommand> {
         let outcome = if let Some(picker) = &mut self.picker {
             match picker.perform(action) {
                 Outcome::Back => self.close_picker(),
@@ -162,7 +162,7 @@ impl App {
 
     fn close_picker(&mut self) -> Outcome {
         if self.ui.switching == Switching::BeforeFirstRun {
-            return Outcome::Send(UserCommand::Quit);
+            return Outcome::Send(HostCommand::Quit);
         }
         self.picker = None;
         Outcome::Nothing
@@ -199,7 +199,7 @@ impl App {
     }
 
     /// Returns the command for the run, if that is the outcome.
-    pub(super) fn apply(&mut self, outcome: Outcome) -> Option<RunCommand> {
+    pub(super) fn apply(&mut self, outcome: Outcome) -> Option<HostCommand> {
         match outcome {
             Outcome::Nothing => {}
             Outcome::Open(screen) => return self.navigate(|pages, ui| pages.open(screen, ui)),
@@ -212,8 +212,8 @@ impl App {
             }
             Outcome::Show(snapshot) => self.show(snapshot),
             Outcome::Perform(action) => return self.perform(action),
-            Outcome::Send(command) => return Some(command.into()),
-            Outcome::Run(command) => return Some(command),
+            Outcome::Send(command) if self.ui.host.takes(&command) => return Some(command),
+            Outcome::Send(_) => self.notices.message = Some("this program cannot do that".to_owned()),
             Outcome::Prompt(popup) => self.popup = Some(popup),
             Outcome::Copy(text) => {
                 self.copied = text.filter(|text| !text.is_empty());
@@ -225,7 +225,7 @@ impl App {
     }
 
     /// Goes to another screen. The text input, the help and the menu were about the one that is left.
-    fn navigate(&mut self, go: impl FnOnce(&mut Pages, &mut UiState) -> Outcome) -> Option<RunCommand> {
+    fn navigate(&mut self, go: impl FnOnce(&mut Pages, &mut UiState) -> Outcome) -> Option<HostCommand> {
         self.close_input();
         self.ui.location.close(Overlay::Help);
         self.ui.location.close(Overlay::Menu);
@@ -246,7 +246,7 @@ impl App {
     }
 
     /// Returns what the run has to do after an input: its command, or else a change of the link that the user listens to.
-    pub(super) fn finish(&mut self, command: Option<RunCommand>) -> Option<RunCommand> {
+    fn finish(&mut self, command: Option<HostCommand>) -> Option<HostCommand> {
         let command = command.map(|command| run::with_known_address(command, &self.ui));
         if let Some(command) = &command {
             if run::uses_up_marks(command) {
@@ -260,12 +260,12 @@ impl App {
         command.or_else(|| self.follow_listening())
     }
 
-    fn follow_listening(&mut self) -> Option<RunCommand> {
+    fn follow_listening(&mut self) -> Option<HostCommand> {
         let command = self.listener.update(&self.ui)?;
         if self.ui.listening().is_some() {
             self.show_present();
         }
-        Some(command.into())
+        Some(command)
     }
 
     /// Ends freezing and going back: a command has its effect on the run now.

@@ -6,7 +6,7 @@ use crate::state::UiState;
 use crate::state::peer_rows::PeerRow;
 use rumormill_scenario::preset::Fault;
 use rumormill_scenario::state::address_name;
-use rumormill_scenario::state::model::{Peer, UserCommand};
+use rumormill_scenario::state::model::{HostCommand, Peer};
 use rumormill_scenario::values::parse_node_range;
 use rumormill_scenario::values::{self, LinkChange};
 use std::net::{Ipv4Addr, SocketAddr};
@@ -147,7 +147,7 @@ impl<'a> Arguments<'a> {
     pub(super) fn link(&mut self, change: fn(&mut Self) -> Result<LinkChange, &'static str>) -> Result<Outcome, String> {
         let (from, to) = (self.node(), self.take(Kind::Node, find_node));
         let change = change(self)?;
-        Ok(Outcome::Send(UserCommand::inject(Fault::link(from, to, change), self.duration(LINK_FAULT))))
+        Ok(Outcome::Send(HostCommand::inject(Fault::link(from, to, change), self.duration(LINK_FAULT))))
     }
 }
 

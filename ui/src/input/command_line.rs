@@ -1,7 +1,6 @@
 //! The command line: goes to a node, peer, block or view, and runs commands.
 
 use super::arguments::{Arguments, Kind, find_node, find_peer, is_numeric, parse_duration, parse_percent, parse_rate, starts_id};
-use super::edit_keys;
 use super::fault_keys::{self, LINK_FAULT, NODE_FAULT};
 use super::outcome::Outcome;
 use super::payment::{self, find_by_port, find_receiver, parse_coins};
@@ -16,8 +15,8 @@ use ratatui::layout::Rect;
 use rumormill_scenario::limits::{DEFAULT_FEE, DEFAULT_MISCONDUCT, MAX_MINED_BLOCKS};
 use rumormill_scenario::preset::{DoubleSpend, Fault};
 use rumormill_scenario::read_fault;
-use rumormill_scenario::state::model::{ChainBlock, ClassTopology, Misconduct, RunCommand, UserCommand};
-use rumormill_scenario::values::{self, LinkChange};
+use rumormill_scenario::state::model::{ChainBlock, ClassTopology, HostCommand, Misconduct};
+use rumormill_scenario::values::{self, LinkChange, Selection};
 use strum::VariantArray;
 
 /// Candidates listed above the command line.
@@ -40,7 +39,7 @@ const fn command(name: &'static str, arguments: &'static str, requires: Requires
     Command { name, arguments, help, requires, parse }
 }
 
-fn send(command: UserCommand) -> Result<Outcome, String> {
+fn send(command: HostCommand) -> Result<Outcome, String> {
     Ok(Outcome::Send(command))
 }
 
@@ -48,17 +47,17 @@ fn send(command: UserCommand) -> Result<Outcome, String> {
 const COMMANDS: &[Command] = &[
     command("kill", "[NODE] [TIME]", Requires::Cluster, "kills a node like kill -9", |arguments| {
         let node = arguments.node();
-        send(UserCommand::inject(Fault::Kill(node.into()), arguments.duration(NODE_FAULT)))
+        send(HostCommand::inject(Fault::Kill(node.into()), arguments.duration(NODE_FAULT)))
     }),
     command("restart", "[NODE]", Requires::Cluster, "restarts a node", |arguments| {
-        send(UserCommand::inject(Fault::Restart(arguments.node().into()), None))
+        send(HostCommand::inject(Fault::Restart(arguments.node().into()), None))
     }),
     command("pause-node", "[NODE] [TIME]", Requires::Faults, "pauses a node, or resumes it", |arguments| {
         let node = arguments.node();
         if fault_keys::active_pause(arguments.ui, node) {
-            return send(UserCommand::Resume(node));
+            return send(HostCommand::Resume(node));
         }
-        send(UserCommand::inject(Fault::Pause(node.into()), arguments.duration(NODE_FAULT)))
+        send(HostCommand::inject(Fault::Pause(node.into()), arguments.duration(NODE_FAULT)))
     }),
     command(
         "partition",
@@ -69,7 +68,7 @@ const COMMANDS: &[Command] = &[
             let group = arguments.nodes();
             match group.len() {
                 0 => Err("partition needs the nodes of one side, as in partition n0 n1".to_owned()),
-                _ => send(UserCommand::inject(Fault::separate(group), arguments.duration(LINK_FAULT))),
+                _ => send(HostCommand::inject(Fault::separate(group), arguments.duration(LINK_FAULT))),
             }
         },
     ),
@@ -100,28 +99,29 @@ const COMMANDS: &[Command] = &[
         "injects any fault of a preset, as in fault disk_full=n3 for=20s",
         |arguments| {
             let text = std::mem::take(&mut arguments.words).join(" ");
-            send(UserCommand::Inject(read_fault(&text, arguments.ui.snapshot.next_index())?))
+            let fault = read_fault(&text, arguments.ui.snapshot.next_index())?;
+            send(HostCommand::inject(fault.kind, fault.duration))
         },
     ),
     command("add", "[NODE...]", Requires::Cluster, "adds a node with links to these nodes", |arguments| {
         let peers = Some(arguments.nodes()).filter(|peers| !peers.is_empty()).unwrap_or_else(|| vec![arguments.ui.node]);
-        send(UserCommand::inject(edit_keys::add_node(arguments.ui, peers), None))
+        send(HostCommand::Add { node: None, to: Selection::of_nodes(peers), bandwidth: None })
     }),
     command("remove", "[NODE]", Requires::Cluster, "removes a node from the run", |arguments| {
-        send(UserCommand::inject(Fault::Remove(arguments.node().into()), None))
+        send(HostCommand::inject(Fault::Remove(arguments.node().into()), None))
     }),
     command("link", "[NODE] NODE", Requires::Cluster, "links two nodes", |arguments| {
         let (from, to) = arguments.pair().ok_or("link needs another node, as in link n0 n5")?;
-        send(UserCommand::inject(Fault::Connect { from, to }, None))
+        send(HostCommand::inject(Fault::Connect { from, to }, None))
     }),
     command("unlink", "[NODE] NODE", Requires::Cluster, "removes the link between two nodes", |arguments| {
         let (from, to) = arguments.pair().ok_or("unlink needs another node, as in unlink n0 n1")?;
-        send(UserCommand::inject(Fault::Unlink { from, to }, None))
+        send(HostCommand::inject(Fault::Unlink { from, to }, None))
     }),
     command("power", "[NODE] PERCENT", Requires::Cluster, "gives a node a share of the hash power", |arguments| {
         let node = arguments.node();
         let share = arguments.take(Kind::Share, |text, _| values::parse_share(text).filter(|_| text.ends_with('%')));
-        send(UserCommand::inject(Fault::HashPower { share: share.ok_or("power needs a share, as in power n3 40%")?, node }, None))
+        send(HostCommand::inject(Fault::HashPower { share: share.ok_or("power needs a share, as in power n3 40%")?, node }, None))
     }),
     command(
         "double-spend",
@@ -132,7 +132,7 @@ const COMMANDS: &[Command] = &[
             let (attacker, victim) = arguments.pair().ok_or("double-spend needs a victim, as in double-spend n3 n0 2")?;
             let mut attempt = DoubleSpend::against(victim);
             attempt.confirmations = arguments.take(Kind::Number, |text, _| text.parse().ok()).unwrap_or(attempt.confirmations);
-            send(UserCommand::inject(Fault::DoubleSpend { attacker, attempt }, None))
+            send(HostCommand::DoubleSpend { attacker, attempt, share: None })
         },
     ),
     command(
@@ -145,35 +145,35 @@ const COMMANDS: &[Command] = &[
             let node = arguments.node();
             let duration = arguments.duration(None).unwrap_or(DEFAULT_MISCONDUCT);
             let how = how.ok_or_else(|| format!("misbehave needs one of {}", words_of("misbehave").join(", ")))?;
-            Ok(Outcome::Run(RunCommand::Misbehave { node, how, duration }))
+            send(HostCommand::Misbehave { node, how, duration })
         },
     ),
-    command("behave", "[NODE]", Requires::Cluster, "ends a node's misbehavior, and lifts its bans", |arguments| {
-        Ok(Outcome::Run(RunCommand::Behave(arguments.node())))
+    command("behave", "[NODE]", Requires::Cluster, "ends a node's misbehavior, and has it pardoned", |arguments| {
+        send(HostCommand::Behave(arguments.node()))
     }),
     command("mining", "[NODE|all] on|off", Requires::Miners, "starts or stops mining, as in mining all off", |arguments| {
         let is_on = arguments.take(Kind::Word, |text, _| ["off", "on"].iter().position(|word| *word == text)).map(|on| on == 1);
         let node = if arguments.take_word("all") { None } else { Some(arguments.node()) };
-        Ok(Outcome::Run(RunCommand::Mining { node, is_on: is_on.ok_or("mining needs on or off, as in mining n3 off")? }))
+        send(HostCommand::Mining { node, is_on: is_on.ok_or("mining needs on or off, as in mining n3 off")?, rate: None })
     }),
     command("undo", "[FAULT]", Requires::Faults, "undoes your last action, or the fault with a number", |arguments| {
         match arguments.take(Kind::Number, |text, _| text.trim_start_matches('#').parse().ok()) {
-            None if arguments.ui.is_playground() => Ok(Outcome::Run(RunCommand::UndoLatest)),
-            number => send(UserCommand::Undo(number)),
+            None => send(HostCommand::UndoLatest(None)),
+            number => send(HostCommand::Undo(number)),
         }
     }),
-    command("clear", "", Requires::Faults, "undoes all faults", |_| send(UserCommand::ClearFaults)),
+    command("clear", "", Requires::Faults, "undoes all faults", |_| send(HostCommand::ClearFaults)),
     command("save", "[NAME]", Requires::Cluster, "saves your changes as a preset", |arguments| match arguments.words[..] {
-        [] => send(UserCommand::SavePreset),
-        _ => Ok(Outcome::Run(RunCommand::SaveAs(std::mem::take(&mut arguments.words).join(" ")))),
+        [] => send(HostCommand::SavePreset(None)),
+        _ => send(HostCommand::SavePreset(Some(std::mem::take(&mut arguments.words).join(" ")))),
     }),
     command("connect", "[NODE] ADDRESS", Requires::Peers, "connects a node to an address", |arguments| {
         let address = arguments.address("connect")?;
-        send(UserCommand::Connect { node: arguments.node(), address })
+        send(HostCommand::Connect { node: arguments.node(), address })
     }),
     command("forget", "[NODE] ADDRESS", Requires::Peers, "removes an address from the address book of a node", |arguments| {
         let address = arguments.address("forget")?;
-        send(UserCommand::Forget { node: arguments.node(), address })
+        send(HostCommand::Forget { node: arguments.node(), address })
     }),
     command(
         "topology",
@@ -183,7 +183,7 @@ const COMMANDS: &[Command] = &[
         |arguments| {
             let topology = arguments.take(Kind::Topology, |text, _| text.parse().ok());
             let topology = topology.ok_or_else(|| format!("topology needs one of {}", ClassTopology::NAMES.join(", ")))?;
-            send(UserCommand::Topology(topology))
+            send(HostCommand::Topology(topology))
         },
     ),
     command("mine", "[NODE] [BLOCKS]", Requires::Peers, "has a node mine blocks now, as in mine 3", |arguments| {
@@ -191,10 +191,10 @@ const COMMANDS: &[Command] = &[
         if !(1..=MAX_MINED_BLOCKS).contains(&blocks) {
             return Err(format!("mine takes 1 to {MAX_MINED_BLOCKS} blocks"));
         }
-        send(UserCommand::Mine { node: arguments.node(), blocks })
+        send(HostCommand::Mine { node: arguments.node(), blocks })
     }),
     command("publish", "[NODE]", Requires::Peers, "publishes a test message from a node", |arguments| {
-        send(UserCommand::Publish(arguments.node()))
+        send(HostCommand::Publish(arguments.node()))
     }),
     command(
         "pay",
@@ -226,15 +226,15 @@ const COMMANDS: &[Command] = &[
     ),
     command("disconnect", "PEER", Requires::Peers, "closes the connection with a peer of the selected node", |arguments| {
         let (id, name) = arguments.peer()?;
-        send(UserCommand::Disconnect { node: arguments.ui.node, id, name })
+        send(HostCommand::Disconnect { node: arguments.ui.node, id, name })
     }),
     command("ban", "PEER [TIME]", Requires::Peers, "bans a peer of the selected node", |arguments| {
         let (id, name) = arguments.peer()?;
-        send(UserCommand::Ban { node: arguments.ui.node, id, name, duration: arguments.duration(None) })
+        send(HostCommand::Ban { node: arguments.ui.node, id, name, duration: arguments.duration(None) })
     }),
     command("unban", "BANNED", Requires::Peers, "lifts a ban of the selected node", |arguments| {
         let (id, name) = arguments.ban()?;
-        send(UserCommand::Unban { node: arguments.ui.node, id, name })
+        send(HostCommand::Unban { node: arguments.ui.node, id, name })
     }),
     command("pause", "", Requires::Pause, "pauses or resumes the run", |_| Ok(Outcome::Perform(Action::Pause))),
     command("freeze", "", Requires::Nothing, "freezes or unfreezes the screen", |_| Ok(Outcome::Perform(Action::Freeze))),
@@ -325,7 +325,7 @@ pub(crate) fn run(text: &str, ui: &mut UiState) -> Result<Outcome, String> {
         return open(view);
     }
     if let (Some(at), Some(_)) = (values::parse_moment(first), &ui.snapshot.recording) {
-        return send(UserCommand::Seek(at));
+        return send(HostCommand::Seek(at));
     }
     if let Some(node) = find_node(first, ui) {
         ui.select_node(node);
@@ -488,7 +488,7 @@ mod tests {
         ui
     }
 
-    fn sent(text: &str) -> UserCommand {
+    fn sent(text: &str) -> HostCommand {
         match run(text, &mut ui()) {
             Ok(Outcome::Send(command)) => command,
             other => panic!("{text}: {other:?}"),
@@ -502,27 +502,27 @@ mod tests {
     #[test]
     fn commands_take_their_arguments_in_any_order() {
         let minute = Some(Duration::from_secs(60));
-        assert_eq!(sent("kill n3"), UserCommand::inject(Fault::Kill(3.into()), NODE_FAULT));
-        assert_eq!(sent("kill 1m N3"), UserCommand::inject(Fault::Kill(3.into()), minute));
-        assert_eq!(sent("kill"), UserCommand::inject(Fault::Kill(0.into()), NODE_FAULT), "the selected node");
-        assert_eq!(sent("partition n1 n2 1m"), UserCommand::inject(Fault::separate([1, 2]), minute));
-        assert_eq!(sent("partition n0 n2..n4 1m"), UserCommand::inject(Fault::separate([0, 2, 3, 4]), minute));
-        let link = |fault, duration| UserCommand::inject(Fault::link(5, Some(6), fault), duration);
+        assert_eq!(sent("kill n3"), HostCommand::inject(Fault::Kill(3.into()), NODE_FAULT));
+        assert_eq!(sent("kill 1m N3"), HostCommand::inject(Fault::Kill(3.into()), minute));
+        assert_eq!(sent("kill"), HostCommand::inject(Fault::Kill(0.into()), NODE_FAULT), "the selected node");
+        assert_eq!(sent("partition n1 n2 1m"), HostCommand::inject(Fault::separate([1, 2]), minute));
+        assert_eq!(sent("partition n0 n2..n4 1m"), HostCommand::inject(Fault::separate([0, 2, 3, 4]), minute));
+        let link = |fault, duration| HostCommand::inject(Fault::link(5, Some(6), fault), duration);
         assert_eq!(sent("latency n5 n6 200ms 1m"), link(LinkChange::latency(Duration::from_millis(200)), minute));
         assert_eq!(sent("loss n5 n6 2.5%"), link(LinkChange::loss(25_000), LINK_FAULT));
         assert_eq!(sent("bandwidth 1.5MB/s n5 n6"), link(LinkChange::bandwidth(1_500_000), LINK_FAULT));
-        assert_eq!(sent("undo #2"), UserCommand::Undo(Some(2)));
-        assert_eq!(run("undo", &mut ui()), Ok(Outcome::Run(RunCommand::UndoLatest)));
-        assert_eq!(sent("connect n2 127.0.0.1:8081"), UserCommand::Connect { node: 2, address: "127.0.0.1:8081".into() });
-        assert_eq!(sent("forget n2 8081"), UserCommand::Forget { node: 2, address: "8081".into() });
-        assert!(matches!(sent("pay n1 n2 12.50"), UserCommand::Pay { node: 1, amount: 1_250, to, .. } if to.len() == 64));
-        assert!(matches!(sent(&format!("pay {} 3", "ab".repeat(32))), UserCommand::Pay { node: 0, amount: 300, .. }));
-        assert!(matches!(sent("ban n1 10m"), UserCommand::Ban { node: 0, duration: Some(_), id, .. } if id.len() == 64));
+        assert_eq!(sent("undo #2"), HostCommand::Undo(Some(2)));
+        assert_eq!(run("undo", &mut ui()), send(HostCommand::UndoLatest(None)));
+        assert_eq!(sent("connect n2 127.0.0.1:8081"), HostCommand::Connect { node: 2, address: "127.0.0.1:8081".into() });
+        assert_eq!(sent("forget n2 8081"), HostCommand::Forget { node: 2, address: "8081".into() });
+        assert!(matches!(sent("pay n1 n2 12.50"), HostCommand::Pay { node: 1, amount: 1_250, to, .. } if to.len() == 64));
+        assert!(matches!(sent(&format!("pay {} 3", "ab".repeat(32))), HostCommand::Pay { node: 0, amount: 300, .. }));
+        assert!(matches!(sent("ban n1 10m"), HostCommand::Ban { node: 0, duration: Some(_), id, .. } if id.len() == 64));
     }
 
     #[test]
     fn values_are_exact_and_can_be_short() {
-        let link = |change| UserCommand::inject(Fault::link(2, None, change), LINK_FAULT);
+        let link = |change| HostCommand::inject(Fault::link(2, None, change), LINK_FAULT);
         assert_eq!(sent("loss n2 0.57%"), link(LinkChange::loss(5_700)));
         for rate in ["1.001m", "1.001Mb", "1001K", "1001kb/s", "1001KB", "1001000b", "8008kbit/s"] {
             assert_eq!(sent(&format!("bandwidth n2 {rate}")), link(LinkChange::bandwidth(1_001_000)), "{rate}");
@@ -562,13 +562,13 @@ mod tests {
     fn members_of_a_class_are_paid_by_name() {
         let mut ui = ui();
         Arc::make_mut(&mut ui.snapshot).others = vec![("bob".into(), "ab".repeat(32))];
-        let Ok(Outcome::Send(UserCommand::Pay { to, name, .. })) = run("pay n1 bob 1", &mut ui) else { panic!("bob is unknown") };
+        let Ok(Outcome::Send(HostCommand::Pay { to, name, .. })) = run("pay n1 bob 1", &mut ui) else { panic!("bob is unknown") };
         assert_eq!((to, name), ("ab".repeat(32), "bob".to_owned()));
     }
 
     #[test]
     fn node_pays_only_what_it_has() {
-        assert!(matches!(sent("pay n1 n2 1000"), UserCommand::Pay { .. }));
+        assert!(matches!(sent("pay n1 n2 1000"), HostCommand::Pay { .. }));
         assert!(error("pay n1 n2 50000").starts_with("n1 has 1260.50 coins"), "{}", error("pay n1 n2 50000"));
     }
 
@@ -617,7 +617,7 @@ mod tests {
         let mut ui = ui();
         ui.select_node(3);
         let ban = ui.snapshot.nodes[3].bans[0].clone();
-        let unban = Ok(Outcome::Send(UserCommand::Unban { node: 3, id: ban.id.clone(), name: ban.name.clone() }));
+        let unban = Ok(Outcome::Send(HostCommand::Unban { node: 3, id: ban.id.clone(), name: ban.name.clone() }));
         for text in [&ban.name, &ban.id[..8]] {
             assert_eq!(run(&format!("unban {text}"), &mut ui), unban, "{text}");
         }

@@ -5,7 +5,7 @@ use super::popup::PopUp;
 use crate::keys::Action;
 use crate::state::UiState;
 use rumormill_scenario::preset::{DoubleSpend, Fault};
-use rumormill_scenario::state::model::{RunCommand, Snapshot, UserCommand};
+use rumormill_scenario::state::model::{HostCommand, Snapshot};
 use rumormill_scenario::values::{Selection, format};
 use std::time::Duration;
 
@@ -25,37 +25,27 @@ const OTHER_TRAFFIC: u64 = 500;
 /// With less, a link would take too long over the handshake.
 const MIN_BANDWIDTH: u64 = 1_000;
 
-/// A new node with links to these.
-pub(super) fn add_node(ui: &UiState, peers: impl IntoIterator<Item = u32>) -> Fault {
-    Fault::Add { node: ui.snapshot.next_index(), to: Selection::of_nodes(peers) }
-}
-
 /// Handles one of these keys. They apply to the selected node, and to the marked one or the other end of the selected link.
 pub(crate) fn outcome(action: Action, ui: &UiState) -> Outcome {
     let (snapshot, node) = (&*ui.snapshot, ui.node);
     let name = |node| snapshot.node_name(node);
     let marked = || ui.here().marked.iter().copied().filter(|other| *other != node && snapshot.node(*other).is_some());
     let other = ui.here().link_to.or_else(|| marked().next());
-    let send = |fault| Outcome::Send(UserCommand::inject(fault, None));
-    let prompt = |title, fault| Outcome::Prompt(PopUp::new(title, UserCommand::inject(fault, None)));
+    let send = |fault| Outcome::Send(HostCommand::inject(fault, None));
+    let prompt = |title, fault| Outcome::Prompt(PopUp::new(title, HostCommand::inject(fault, None)));
     match (action, other) {
-        (Action::AddNode, _) if ui.is_playground() => {
+        (Action::AddNode, _) => {
             let peers: Vec<u32> = marked().chain([node]).collect();
             let bandwidth = download_rate(snapshot, peers.len() as u64);
-            Outcome::Run(RunCommand::AddSlowly { to: Selection::of_nodes(peers), bandwidth })
+            Outcome::Send(HostCommand::Add { node: None, to: Selection::of_nodes(peers), bandwidth: Some(bandwidth) })
         }
-        (Action::AddNode, _) => send(add_node(ui, marked().chain([node]))),
         (Action::RemoveNode, _) => prompt(format!("Remove {}", name(node)), Fault::Remove(node.into())),
         (Action::HashPower, _) => prompt(format!("Hash power of {}", name(node)), Fault::HashPower { share: HASH_POWER, node }),
         (Action::ToggleLink, None) => Outcome::Rejected("mark one node with v, and then select the other".to_owned()),
         (Action::ToggleLink, Some(to)) if snapshot.linked_nodes(node).contains(&to) => send(Fault::Unlink { from: node, to }),
         (Action::ToggleLink, Some(to)) => send(Fault::Connect { from: node, to }),
         _ => match other.or_else(|| snapshot.linked_nodes(node).first().copied()) {
-            Some(victim) if ui.is_playground() => double_spend(ui, victim),
-            Some(victim) => {
-                let fault = Fault::DoubleSpend { attacker: node, attempt: DoubleSpend::against(victim) };
-                prompt(format!("Double spend of {} against {}", name(node), name(victim)), fault)
-            }
+            Some(victim) => double_spend(ui, victim),
             None => Outcome::Rejected("mark the victim with v first".to_owned()),
         },
     }
@@ -90,7 +80,11 @@ fn double_spend(ui: &UiState, victim: u32) -> Outcome {
     }
 
     let title = format!("Double spend of {} against {}", attacker.name, ui.snapshot.node_name(victim));
-    let mut popup = PopUp::new(title, RunCommand::DoubleSpend { attacker: attacker.index, attempt, share: ATTACK_POWER });
+    let mut command = HostCommand::DoubleSpend { attacker: attacker.index, attempt, share: Some(ATTACK_POWER) };
+    if !ui.host.takes(&command) {
+        command = HostCommand::DoubleSpend { attacker: attacker.index, attempt: DoubleSpend::against(victim), share: None };
+    }
+    let mut popup = PopUp::new(title, command);
     popup.warnings.push("With half of the hash power or less, an attack will probably fail".to_owned());
     Outcome::Prompt(popup)
 }

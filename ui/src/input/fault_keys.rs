@@ -5,7 +5,7 @@ use super::popup::PopUp;
 use crate::keys::Action;
 use crate::state::UiState;
 use rumormill_scenario::preset::Fault;
-use rumormill_scenario::state::model::{FaultKind, RunCommand, Snapshot, UserCommand};
+use rumormill_scenario::state::model::{FaultKind, HostCommand, Snapshot};
 use rumormill_scenario::values::LinkChange;
 use std::time::Duration;
 
@@ -29,7 +29,7 @@ pub(crate) fn outcome(action: Action, ui: &UiState, link: Result<Option<u32>, St
     let snapshot = &*ui.snapshot;
     let Some(node) = ui.selected_node() else { return Outcome::Nothing };
     let (index, name) = (node.index, &node.name);
-    let prompt = |title: String, command: UserCommand| Outcome::Prompt(PopUp::new(title, command));
+    let prompt = |title: String, command: HostCommand| Outcome::Prompt(PopUp::new(title, command));
     let change_link = |what: &str, change: LinkChange| match link {
         Err(reason) => Outcome::Rejected(reason),
         Ok(to) => {
@@ -37,39 +37,38 @@ pub(crate) fn outcome(action: Action, ui: &UiState, link: Result<Option<u32>, St
                 Some(other) => format!("link {name}-{}", snapshot.node_name(other)),
                 None => format!("all links of {name}"),
             };
-            prompt(format!("{what} {links}"), UserCommand::inject(Fault::link(index, to, change), LINK_FAULT))
+            prompt(format!("{what} {links}"), HostCommand::inject(Fault::link(index, to, change), LINK_FAULT))
         }
     };
     let is_class = snapshot.ranking.is_some();
     match action {
-        Action::Kill => prompt(format!("Kill {name}"), UserCommand::inject(Fault::Kill(index.into()), NODE_FAULT)),
-        Action::Restart => Outcome::Send(UserCommand::inject(Fault::Restart(index.into()), None)),
-        Action::PauseNode if active_pause(ui, index) => Outcome::Send(UserCommand::Resume(index)),
+        Action::Kill => prompt(format!("Kill {name}"), HostCommand::inject(Fault::Kill(index.into()), NODE_FAULT)),
+        Action::Restart => Outcome::Send(HostCommand::inject(Fault::Restart(index.into()), None)),
+        Action::PauseNode if active_pause(ui, index) => Outcome::Send(HostCommand::Resume(index)),
         Action::PauseNode if is_class => {
             let mut popup =
-                PopUp::new(format!("Pause mining of {name}"), UserCommand::inject(Fault::Pause(index.into()), NODE_FAULT));
+                PopUp::new(format!("Pause mining of {name}"), HostCommand::inject(Fault::Pause(index.into()), NODE_FAULT));
             popup.help = "The member mines no blocks, and does everything else";
             Outcome::Prompt(popup)
         }
-        Action::PauseNode => prompt(format!("Pause {name}"), UserCommand::inject(Fault::Pause(index.into()), NODE_FAULT)),
+        Action::PauseNode => prompt(format!("Pause {name}"), HostCommand::inject(Fault::Pause(index.into()), NODE_FAULT)),
         Action::Partition => partition(ui, index),
         Action::Cut => change_link("Cut", LinkChange::cut()),
         Action::Latency => change_link("Latency on", LinkChange::latency(Duration::from_millis(200))),
         Action::Loss => change_link("Loss on", LinkChange::loss(200_000)),
         Action::Bandwidth => change_link("Bandwidth of", LinkChange::bandwidth(50_000)),
-        Action::Undo if ui.is_playground() => Outcome::Run(RunCommand::UndoLatest),
-        Action::Undo | Action::UndoSelected | Action::ClearFaults if snapshot.faults.is_empty() => {
+        Action::Undo => Outcome::Send(HostCommand::UndoLatest(None)),
+        Action::UndoSelected | Action::ClearFaults if snapshot.faults.is_empty() => {
             Outcome::Rejected("there is no fault to undo".to_owned())
         }
-        Action::Undo => Outcome::Send(UserCommand::Undo(None)),
         Action::ClearFaults => {
             let title = match snapshot.faults.len() {
                 1 => "Undo the only fault".to_owned(),
                 count => format!("Undo all {count} faults"),
             };
-            prompt(title, UserCommand::ClearFaults)
+            prompt(title, HostCommand::ClearFaults)
         }
-        Action::SavePreset => Outcome::Send(UserCommand::SavePreset),
+        Action::SavePreset => Outcome::Send(HostCommand::SavePreset(None)),
         _ => Outcome::Nothing,
     }
 }
@@ -90,7 +89,7 @@ fn partition(ui: &UiState, selected: u32) -> Outcome {
         return Outcome::Rejected(reason.to_owned());
     }
     let title = format!("Separate {} from the rest", names(snapshot, &group));
-    Outcome::Prompt(PopUp::new(title, UserCommand::inject(Fault::separate(group), LINK_FAULT)))
+    Outcome::Prompt(PopUp::new(title, HostCommand::inject(Fault::separate(group), LINK_FAULT)))
 }
 
 fn names(snapshot: &Snapshot, nodes: &[u32]) -> String {
@@ -117,7 +116,7 @@ mod tests {
 
     /// The title of the pop-up, and its command with the default values.
     #[track_caller]
-    fn prompt(outcome: Outcome) -> (String, UserCommand) {
+    fn prompt(outcome: Outcome) -> (String, HostCommand) {
         match outcome {
             Outcome::Prompt(popup) => (popup.title.clone(), popup.command().expect("a command")),
             other => panic!("{other:?}"),
@@ -137,10 +136,10 @@ mod tests {
         let ui = ui();
         let (title, command) = prompt(outcome(Action::Cut, &ui, Ok(None)));
         assert_eq!(title, "Cut all links of n5");
-        assert_eq!(command, UserCommand::inject(Fault::link(5, None, LinkChange::cut()), LINK_FAULT));
+        assert_eq!(command, HostCommand::inject(Fault::link(5, None, LinkChange::cut()), LINK_FAULT));
         let (title, command) = prompt(outcome(Action::Loss, &ui, Ok(Some(6))));
         assert_eq!(title, "Loss on link n5-n6");
-        assert_eq!(command, UserCommand::inject(Fault::link(5, Some(6), LinkChange::loss(200_000)), LINK_FAULT));
+        assert_eq!(command, HostCommand::inject(Fault::link(5, Some(6), LinkChange::loss(200_000)), LINK_FAULT));
         assert_eq!(rejection(outcome(Action::Latency, &ui, Err("no".into()))), "no");
     }
 
@@ -148,14 +147,14 @@ mod tests {
     fn node_faults_apply_to_the_selected_node() {
         let ui = ui();
         assert_eq!(prompt(outcome(Action::Kill, &ui, Ok(None))).0, "Kill n5");
-        assert_eq!(outcome(Action::Restart, &ui, Ok(None)), Outcome::Send(UserCommand::inject(Fault::Restart(5.into()), None)));
+        assert_eq!(outcome(Action::Restart, &ui, Ok(None)), Outcome::Send(HostCommand::inject(Fault::Restart(5.into()), None)));
         let (_, command) = prompt(outcome(Action::PauseNode, &ui, Ok(None)));
-        assert_eq!(command, UserCommand::inject(Fault::Pause(5.into()), NODE_FAULT));
+        assert_eq!(command, HostCommand::inject(Fault::Pause(5.into()), NODE_FAULT));
     }
 
     #[test]
     fn pause_key_resumes_a_paused_node() {
-        let resume = Outcome::Send(UserCommand::Resume(5));
+        let resume = Outcome::Send(HostCommand::Resume(5));
         for (kind, nodes, is_paused) in
             [(FaultKind::Pause, vec![0, 5], true), (FaultKind::Pause, vec![6], false), (FaultKind::Kill, vec![5], false)]
         {
@@ -172,11 +171,11 @@ mod tests {
         let mut ui = ui();
         let (title, command) = prompt(outcome(Action::Partition, &ui, Ok(None)));
         assert_eq!(title, "Separate n5 from the rest");
-        assert_eq!(command, UserCommand::inject(Fault::separate([5]), LINK_FAULT));
+        assert_eq!(command, HostCommand::inject(Fault::separate([5]), LINK_FAULT));
         ui.here_mut().marked.extend([0, 7, 1, 99]);
         let (title, command) = prompt(outcome(Action::Partition, &ui, Ok(None)));
         assert_eq!(title, "Separate n0, n1, n7 from the rest");
-        assert_eq!(command, UserCommand::inject(Fault::separate([0, 1, 7]), LINK_FAULT));
+        assert_eq!(command, HostCommand::inject(Fault::separate([0, 1, 7]), LINK_FAULT));
         ui.here_mut().marked.extend(0..8);
         assert!(rejection(outcome(Action::Partition, &ui, Ok(None))).contains("v unmarks a node"));
     }
@@ -184,12 +183,10 @@ mod tests {
     #[test]
     fn undo_applies_to_the_last_or_all_faults() {
         let mut ui = ui();
-        assert_eq!(outcome(Action::Undo, &ui, Ok(None)), Outcome::Run(RunCommand::UndoLatest));
-        ui.play.is_limited = true;
-        assert_eq!(outcome(Action::Undo, &ui, Ok(None)), Outcome::Send(UserCommand::Undo(None)));
-        assert_eq!(prompt(outcome(Action::ClearFaults, &ui, Ok(None))), ("Undo all 2 faults".into(), UserCommand::ClearFaults));
+        assert_eq!(outcome(Action::Undo, &ui, Ok(None)), Outcome::Send(HostCommand::UndoLatest(None)));
+        assert_eq!(prompt(outcome(Action::ClearFaults, &ui, Ok(None))), ("Undo all 2 faults".into(), HostCommand::ClearFaults));
         ui.show(Arc::new(Snapshot { faults: Vec::new(), ..snapshots::snapshot(snapshots::TICK) }));
-        for action in [Action::Undo, Action::UndoSelected, Action::ClearFaults] {
+        for action in [Action::UndoSelected, Action::ClearFaults] {
             assert_eq!(rejection(outcome(action, &ui, Ok(None))), "there is no fault to undo");
         }
     }

@@ -5,7 +5,7 @@ use crate::keys::Action;
 use crate::state::input_line::MAX_TEXT;
 use crate::state::location::Screen;
 use crate::view_id::ViewId;
-use rumormill_scenario::state::model::{Relay, RelayKind, RunCommand, RunSnapshot, Snapshot, UserCommand};
+use rumormill_scenario::state::model::{HostCommand, Relay, RelayKind, RunSnapshot, Snapshot};
 use std::sync::Arc;
 
 /// A handler changes its own state, and returns whatever else has to happen. `App::apply` carries that out.
@@ -26,9 +26,7 @@ pub(crate) enum Outcome {
     Show(RunSnapshot),
     /// The same as the key of an action.
     Perform(Action),
-    Send(UserCommand),
-    /// The same for any command.
-    Run(RunCommand),
+    Send(HostCommand),
     /// Ask for details first.
     Prompt(PopUp),
     /// Put the selection into the clipboard, if there is one.

@@ -5,7 +5,7 @@ use super::popup::PopUp;
 use crate::keys::Action;
 use crate::state::UiState;
 use rumormill_scenario::limits::DEFAULT_MISCONDUCT;
-use rumormill_scenario::state::model::{FaultKind, Misconduct, RunCommand};
+use rumormill_scenario::state::model::{FaultKind, HostCommand, Misconduct};
 
 const fn misconduct_of(action: Action) -> Option<Misconduct> {
     match action {
@@ -29,15 +29,21 @@ pub(crate) fn is_in_effect(action: Action, ui: &UiState) -> bool {
     }
 }
 
-pub(crate) fn outcome(action: Action, ui: &UiState) -> Outcome {
+/// The command of one of these actions, with its default arguments.
+pub(crate) fn command(action: Action, ui: &UiState) -> HostCommand {
     let node = ui.node;
     let is_in_effect = is_in_effect(action, ui);
     match misconduct_of(action) {
-        Some(_) if is_in_effect => Outcome::Run(RunCommand::Behave(node)),
-        Some(how) => {
-            let title = format!("{} {}", ui.snapshot.node_name(node), how.action());
-            Outcome::Prompt(PopUp::new(title, RunCommand::Misbehave { node, how, duration: DEFAULT_MISCONDUCT }))
-        }
-        None => Outcome::Run(RunCommand::Mining { node: (action == Action::Mining).then_some(node), is_on: is_in_effect }),
+        Some(_) if is_in_effect => HostCommand::Behave(node),
+        Some(how) => HostCommand::Misbehave { node, how, duration: DEFAULT_MISCONDUCT },
+        None => HostCommand::Mining { node: (action == Action::Mining).then_some(node), is_on: is_in_effect, rate: None },
     }
+}
+
+pub(crate) fn outcome(action: Action, ui: &UiState) -> Outcome {
+    let command = command(action, ui);
+    let HostCommand::Misbehave { node, how, .. } = command else { return Outcome::Send(command) };
+
+    let title = format!("{} {}", ui.snapshot.node_name(node), how.action());
+    Outcome::Prompt(PopUp::new(title, command))
 }

@@ -4,8 +4,8 @@ use crate::keys::Action;
 use crate::state::input_line::{InputLine, MAX_TEXT};
 use crate::widgets::table::Table;
 use rumormill_scenario::limits::{MAX_LATENCY, MAX_MISCONDUCT, MAX_RACE_BLOCKS};
-use rumormill_scenario::preset::{Fault, TimedFault};
-use rumormill_scenario::state::model::{RunCommand, UserCommand};
+use rumormill_scenario::preset::{DoubleSpend, Fault, TimedFault};
+use rumormill_scenario::state::model::HostCommand;
 use rumormill_scenario::values::{LinkChange, format};
 use std::borrow::Cow;
 use std::time::Duration;
@@ -192,12 +192,19 @@ fn details(fault: &Fault) -> (&'static str, Option<Field>) {
             "Its share of all hashes; the others keep their speed",
             Some(Field::new("share", Unit::Percent, Some((share / PARTS_PER_PERCENT).into()))),
         ),
-        Fault::DoubleSpend { attempt, .. } => {
-            let confirmations = Field::new("victim waits", Unit::Blocks, Some(attempt.confirmations.into()));
-            ("It pays, and mines a secret branch that takes the coins back", Some(confirmations))
-        }
         _ => ("", None),
     }
+}
+
+/// The same for a double spend, in which the attacker may borrow a share of the hash power.
+fn race_details(attempt: &DoubleSpend, share: Option<u32>) -> (&'static str, Vec<Field>) {
+    let confirmations = Field::new("victim waits", Unit::Blocks, Some(attempt.confirmations.into()));
+    let Some(share) = share else {
+        return ("It pays, and mines a secret branch that takes the coins back", vec![confirmations]);
+    };
+
+    let share = Field::new("hash power", Unit::Percent, Some((share / PARTS_PER_PERCENT).into()));
+    ("It borrows the power below, pays, and mines a branch without the payment", vec![share, confirmations])
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -209,7 +216,7 @@ pub(crate) struct PopUp {
     /// Why the action may be a mistake, in one sentence each.
     pub warnings: Vec<String>,
     /// `None` if it chooses what is shown. Of a form, the command that its texts change, if it has one yet.
-    command: Option<RunCommand>,
+    command: Option<HostCommand>,
     /// Whether its texts are checked before anything is sent.
     pub is_form: bool,
     pub fields: Vec<Field>,
@@ -219,44 +226,36 @@ pub(crate) struct PopUp {
 
 impl PopUp {
     /// Asks for the details of a command. The values of `command` are the defaults.
-    pub(crate) fn new(title: String, command: impl Into<RunCommand>) -> Self {
-        let command = command.into();
-        let (help, fields) = match &command {
-            RunCommand::User(command) => Self::fields_of(command.clone()),
-            RunCommand::Misbehave { duration, .. } => {
-                let lasts = Field::new("lasts", Unit::Seconds(None), Some(duration.as_secs()));
-                ("When it ends, the bans that it has earned are lifted", vec![lasts])
-            }
-            RunCommand::DoubleSpend { attempt, share, .. } => {
-                let share = Field::new("hash power", Unit::Percent, Some((share / PARTS_PER_PERCENT).into()));
-                let confirmations = Field::new("victim waits", Unit::Blocks, Some(attempt.confirmations.into()));
-                ("It borrows the power below, pays, and mines a branch without the payment", vec![share, confirmations])
-            }
-            _ => ("", Vec::new()),
-        };
+    pub(crate) fn new(title: String, command: HostCommand) -> Self {
+        let (help, fields) = Self::fields_of(command.clone());
         Self { title, help, command: Some(command), fields, ..Self::default() }
     }
 
     /// What a command does, and the fields for its details.
-    fn fields_of(mut command: UserCommand) -> (&'static str, Vec<Field>) {
+    fn fields_of(mut command: HostCommand) -> (&'static str, Vec<Field>) {
         let (help, detail) = match &command {
-            UserCommand::Inject(fault) => details(&fault.kind),
-            UserCommand::ClearFaults => ("Restarts killed nodes and restores links", None),
-            UserCommand::Connect { .. } => {
+            HostCommand::Inject(fault) => details(&fault.kind),
+            HostCommand::Misbehave { duration, .. } => {
+                let lasts = Field::new("lasts", Unit::Seconds(None), Some(duration.as_secs()));
+                ("When it ends, its peers pardon it", Some(lasts))
+            }
+            HostCommand::DoubleSpend { attempt, share, .. } => return race_details(attempt, *share),
+            HostCommand::ClearFaults => ("Restarts killed nodes and restores links", None),
+            HostCommand::Connect { .. } => {
                 let address = Field::new("address", Unit::Text, None);
                 ("An address such as 127.0.0.1:8081, a port, or the name of a known node", Some(address))
             }
-            UserCommand::Forget { address, .. } => {
+            HostCommand::Forget { address, .. } => {
                 let address = Field { line: InputLine::new(address), ..Field::new("address", Unit::Text, None) };
                 ("It is not dialed again; an open connection stays", Some(address))
             }
-            UserCommand::Ban { .. } => ("Automatic: 10 s, 1 min, then 10 min; if public, 10 min, 1 day, 7 days", None),
-            UserCommand::Pay { .. } => ("Once it is in a block, you can no longer cancel it", None),
-            UserCommand::Replace { .. } => ("An earlier version can still win, if a miner has it already", None),
+            HostCommand::Ban { .. } => ("Automatic: 10 s, 1 min, then 10 min; if public, 10 min, 1 day, 7 days", None),
+            HostCommand::Pay { .. } => ("Once it is in a block, you can no longer cancel it", None),
+            HostCommand::Replace { .. } => ("An earlier version can still win, if a miner has it already", None),
             // The other commands have no details.
             _ => ("", None),
         };
-        let unlimited = if matches!(command, UserCommand::Ban { .. }) { "automatic" } else { "until undone" };
+        let unlimited = if matches!(command, HostCommand::Ban { .. }) { "automatic" } else { "until undone" };
         let lasts = command
             .duration_mut()
             .map(|duration| Field::new("lasts", Unit::Seconds(Some(unlimited)), duration.map(|duration| duration.as_secs())));
@@ -285,10 +284,10 @@ impl PopUp {
     pub(crate) fn form(
         title: String,
         help: &'static str,
-        command: Option<UserCommand>,
+        command: Option<HostCommand>,
         texts: impl IntoIterator<Item = (&'static str, String)>,
     ) -> Self {
-        let form = Self { title, help, command: command.map(RunCommand::User), is_form: true, ..Self::default() };
+        let form = Self { title, help, command, is_form: true, ..Self::default() };
         texts.into_iter().fold(form, |form, (name, text)| form.with_text(name, text))
     }
 
@@ -378,29 +377,13 @@ impl PopUp {
     }
 
     /// The command with the current values.
-    pub(crate) fn run_command(&self) -> Option<RunCommand> {
+    pub(crate) fn command(&self) -> Option<HostCommand> {
         let mut command = self.command.clone()?;
-        match &mut command {
-            RunCommand::User(_) => return self.command().map(RunCommand::User),
-            RunCommand::Misbehave { duration, .. } => *duration = Duration::from_secs(self.number("lasts")?),
-            // The units of the fields keep both values small.
-            RunCommand::DoubleSpend { attempt, share, .. } => {
-                *share = self.number("hash power")? as u32 * PARTS_PER_PERCENT;
-                attempt.confirmations = self.number("victim waits")? as u32;
-            }
-            _ => {}
-        }
-        Some(command)
-    }
-
-    /// The same if it is a [`UserCommand`].
-    pub(crate) fn command(&self) -> Option<UserCommand> {
-        let mut command = self.command.clone()?.into_user()?;
         if let Some(duration) = command.duration_mut() {
             *duration = self.number("lasts").map(Duration::from_secs);
         }
         match &mut command {
-            UserCommand::Inject(TimedFault { kind: Fault::Link { change, .. }, .. }) => {
+            HostCommand::Inject(TimedFault { kind: Fault::Link { change, .. }, .. }) => {
                 let number = |name| self.number(name);
                 change.latency = number("delay").map(Duration::from_millis).or(change.latency);
                 // At most 100%, so it fits.
@@ -408,13 +391,15 @@ impl PopUp {
                 change.bandwidth = number("limit").map(|kilobytes| kilobytes * 1000).or(change.bandwidth);
             }
             // The units of the fields keep both values small.
-            UserCommand::Inject(TimedFault { kind: Fault::HashPower { share, .. }, .. }) => {
+            HostCommand::Inject(TimedFault { kind: Fault::HashPower { share, .. }, .. }) => {
                 *share = self.number("share")? as u32 * PARTS_PER_PERCENT
             }
-            UserCommand::Inject(TimedFault { kind: Fault::DoubleSpend { attempt, .. }, .. }) => {
+            HostCommand::Misbehave { duration, .. } => *duration = Duration::from_secs(self.number("lasts")?),
+            HostCommand::DoubleSpend { attempt, share, .. } => {
+                *share = self.number("hash power").map(|percent| percent as u32 * PARTS_PER_PERCENT);
                 attempt.confirmations = self.number("victim waits")? as u32;
             }
-            UserCommand::Connect { address, .. } | UserCommand::Forget { address, .. } => {
+            HostCommand::Connect { address, .. } | HostCommand::Forget { address, .. } => {
                 *address = self.fields.first().map(Field::text).unwrap_or_default()
             }
             _ => {}
@@ -440,7 +425,7 @@ mod tests {
 
     fn link_fault(fault: LinkChange) -> PopUp {
         let duration = Some(Duration::from_secs(60));
-        PopUp::new("Latency on link n1-n2".into(), UserCommand::inject(Fault::link(1, Some(2), fault), duration))
+        PopUp::new("Latency on link n1-n2".into(), HostCommand::inject(Fault::link(1, Some(2), fault), duration))
     }
 
     fn type_text(popup: &mut PopUp, text: &str) {
@@ -451,7 +436,7 @@ mod tests {
     #[track_caller]
     fn link_command(popup: &PopUp) -> (LinkChange, Option<Duration>) {
         match popup.command() {
-            Some(UserCommand::Inject(TimedFault { kind: Fault::Link { change, .. }, duration })) => (change, duration),
+            Some(HostCommand::Inject(TimedFault { kind: Fault::Link { change, .. }, duration })) => (change, duration),
             other => panic!("{other:?}"),
         }
     }
@@ -461,9 +446,9 @@ mod tests {
         let popup = link_fault(LATENCY);
         assert_eq!(link_command(&popup), (LATENCY, Some(Duration::from_secs(60))));
         assert_eq!(popup.line(), "Latency on link n1-n2: delay 200 ms, lasts 60 s?");
-        let kill = UserCommand::inject(Fault::Kill(3.into()), Some(Duration::from_secs(30)));
+        let kill = HostCommand::inject(Fault::Kill(3.into()), Some(Duration::from_secs(30)));
         assert_eq!(PopUp::new("Kill n3".into(), kill.clone()).command(), Some(kill));
-        assert_eq!(PopUp::new(String::new(), UserCommand::ClearFaults).command(), Some(UserCommand::ClearFaults));
+        assert_eq!(PopUp::new(String::new(), HostCommand::ClearFaults).command(), Some(HostCommand::ClearFaults));
     }
 
     #[test]
@@ -494,10 +479,10 @@ mod tests {
 
     #[test]
     fn unlimited_follows_the_longest_duration() {
-        let mut popup = PopUp::new(String::new(), UserCommand::inject(Fault::Kill(0.into()), Some(Duration::from_secs(30))));
+        let mut popup = PopUp::new(String::new(), HostCommand::inject(Fault::Kill(0.into()), Some(Duration::from_secs(30))));
         (0..20).for_each(|_| popup.perform(Action::Increase));
         assert_eq!(popup.fields[0].text(), "until undone");
-        assert_eq!(popup.command(), Some(UserCommand::inject(Fault::Kill(0.into()), None)));
+        assert_eq!(popup.command(), Some(HostCommand::inject(Fault::Kill(0.into()), None)));
         popup.perform(Action::Decrease);
         assert_eq!(popup.fields[0].text(), "1 h");
         (0..20).for_each(|_| popup.perform(Action::Decrease));

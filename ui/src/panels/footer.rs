@@ -3,6 +3,7 @@
 use super::{faults, latest_action, problems};
 use crate::canvas::layout::{self, Size};
 use crate::canvas::line_writer::width;
+use crate::input::play_keys;
 use crate::input::popup::PopUp;
 use crate::keys::{Action, InputMode, KeyBinding, main_actions};
 use crate::state::input_line::InputLine;
@@ -54,7 +55,7 @@ pub(crate) fn has_use(ui: &UiState, action: Action) -> bool {
         Action::Left | Action::Right | Action::AllNodes | Action::Diagram if ui.listening().is_some() => false,
         Action::Left | Action::Right | Action::AllNodes => !snapshot.is_single(),
         Action::Show(view) => view.applies_to(snapshot),
-        Action::Undo if ui.is_playground() && ui.play.deeds.has_acted => true,
+        Action::Undo if ui.play.deeds.has_acted => true,
         Action::Undo | Action::UndoSelected | Action::ClearFaults => !snapshot.faults.is_empty(),
         Action::Unban => ui.selected_node().is_some_and(|node| !node.bans.is_empty()),
         Action::Dismiss => ui.selected_node().is_some_and(|node| node.state == NodeState::Down),
@@ -66,9 +67,9 @@ pub(crate) fn has_use(ui: &UiState, action: Action) -> bool {
         Action::Presets => ui.switching == Switching::Allowed,
         Action::NextCause => ui.shows_diagram(),
         Action::Pay | Action::Mine | Action::DoubleSpend | Action::HashPower => !snapshot.is_chainless,
-        Action::Spam => !ui.play.is_limited,
+        Action::Spam => ui.host.takes(&play_keys::command(action, ui)),
         Action::InvalidBlocks | Action::ForgedPayments | Action::Mining | Action::AllMining => {
-            !ui.play.is_limited && !snapshot.is_chainless
+            ui.host.takes(&play_keys::command(action, ui)) && !snapshot.is_chainless
         }
         _ => true,
     }

@@ -3,6 +3,7 @@
 mod condition;
 pub(crate) mod deeds;
 mod density;
+pub(crate) mod host;
 pub(crate) mod impairments;
 pub(crate) mod input_line;
 pub(crate) mod listening;
@@ -23,12 +24,13 @@ pub(crate) use rumormill_scenario::state::diagnosis::Condition;
 
 use crate::canvas::layout;
 use crate::canvas::line_writer::{LineWriter, width};
-use crate::keys::{Action, InputMode, KeyMap, Requires};
+use crate::keys::{Action, InputMode, KeyMap};
 use crate::style::glyphs::Glyphs;
 use crate::style::theme::{Theme, Tint};
 use crate::view_id::{Panel, ViewId};
 use deeds::{Deeds, latest_view};
 use density::Density;
+use host::Host;
 use impairments::Impairments;
 use listening::Listening;
 use location::{Location, Screen, Visit};
@@ -44,7 +46,7 @@ use rumormill_node::small_map::SmallMap;
 use rumormill_scenario::preset::Stage;
 use rumormill_scenario::state::diagnosis::Assessment;
 use rumormill_scenario::state::model::{
-    FaultKind, MessageCount, Node, Past, Payment, Relay, RelayKind, RunCommand, RunKind, Sequence, Severity, Snapshot,
+    FaultKind, HostCommand, MessageCount, Node, Past, Payment, Relay, RelayKind, RunKind, Sequence, Severity, Snapshot,
     SyncDetails, Totals,
 };
 use rumormill_scenario::values::format;
@@ -86,6 +88,7 @@ pub(crate) struct UiState {
     pub networks: Networks,
     pub time_zone: TimeZone,
     pub switching: Switching,
+    pub host: Host,
     /// The totals and the messages by kind when the counters were reset.
     counted_before: Option<(Totals, Vec<MessageCount>)>,
 }
@@ -110,8 +113,6 @@ pub(crate) struct Play {
     pub deeds: Deeds,
     pub retarget: Retarget,
     pub impairments: Impairments,
-    /// The program can only receive the commands of earlier releases.
-    pub is_limited: bool,
 }
 
 /// Identifies a message from snapshot to snapshot: by its id, or else by its path and note.
@@ -225,7 +226,7 @@ impl UiState {
     }
 
     /// Prepares for the outcome of a command.
-    pub(crate) fn await_outcome(&mut self, command: &RunCommand) {
+    pub(crate) fn await_outcome(&mut self, command: &HostCommand) {
         if command.changes_network() {
             self.play.retarget.prepare(&self.snapshot);
         }
@@ -235,12 +236,7 @@ impl UiState {
     /// Forgets what belongs to an earlier run, or to a later moment of a replay.
     pub(crate) fn start_over(&mut self) {
         self.spread = Spread::default();
-        self.play = Play { is_limited: self.play.is_limited, ..Play::default() };
-    }
-
-    /// Whether the run is a cluster that takes all commands.
-    pub(crate) fn is_playground(&self) -> bool {
-        !self.play.is_limited && Requires::Cluster.is_met(&self.snapshot)
+        self.play = Play::default();
     }
 
     /// Shows the next of the watched networks. Returns false if there is only one.

@@ -1,13 +1,17 @@
 //! Runs the dashboard on a terminal, and restores the terminal however it ends.
 
 mod background;
+mod compat;
 mod job_control;
 pub(crate) mod keyboard;
+
+pub use compat::{run, show};
 
 use crate::app::App;
 use crate::app::options::Options;
 use crate::keys::{Action, Gesture};
 use crate::state::Switching;
+use crate::state::host::Host;
 use crate::style::palette::ColorDepth;
 use crate::style::theme::ThemeName;
 use keyboard::Keyboard;
@@ -18,12 +22,11 @@ use ratatui::crossterm::{cursor, execute, queue, terminal};
 use ratatui::layout::Rect;
 use ratatui::{Terminal, TerminalOptions, Viewport};
 use rumormill_scenario::preset::gallery::Choice;
-use rumormill_scenario::state::model::{RunCommand, RunSnapshot, Snapshot, UserCommand};
+use rumormill_scenario::state::model::{HostCommand, RunSnapshot, Snapshot};
 use std::env;
 use std::io::{self, IsTerminal as _, Write};
 use std::ops::ControlFlow;
 use std::process::{Command, Stdio};
-use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread;
 use std::time::{Duration, Instant};
@@ -112,54 +115,25 @@ fn enter(has_mouse: bool) -> io::Result<()> {
     Ok(())
 }
 
-/// Runs the dashboard on the calling thread until the user quits, `should_stop` is set, or another thread calls
-/// [`restore_terminal`].
-///
-/// `latest` returns a new snapshot, if there is one, without blocking. `on_command` receives the commands of the user,
-/// [`UserCommand::Quit`] last. `on_suspend` is called when the user presses Ctrl-Z, with the terminal restored. It has to raise
-/// SIGTSTP and returns when the process continues. If that is in the background, the dashboard waits until it is in the foreground.
-///
-/// Returns what the user has picked in place of this run, if `switching` allows that. The terminal is then left as it is, for the next
-/// call, so that the shell doesn't flash by.
+/// [`show`] with the dashboard's own type of commands.
 ///
 /// # Errors
-/// If standard input or output is not a terminal, or if the terminal fails. [`io::ErrorKind::BrokenPipe`] means that it was closed.
-pub fn show(
+/// Those of [`show`].
+#[doc(hidden)]
+pub fn serve(
     options: Options,
     switching: Switching,
     mut latest: impl FnMut() -> Option<RunSnapshot>,
     should_stop: &AtomicBool,
-    mut on_command: impl FnMut(RunCommand),
+    mut on_command: impl FnMut(HostCommand),
     mut on_suspend: impl FnMut(),
 ) -> io::Result<Option<Choice>> {
-    let respond = App::respond;
-    let host = Host { latest: &mut latest, should_stop, respond, on_command: &mut on_command, on_suspend: &mut on_suspend };
-    open(options, switching, host)
+    let on_command = &mut |command, _: &Snapshot| on_command(command);
+    let program = Program { host: Host::default(), latest: &mut latest, should_stop, on_command, on_suspend: &mut on_suspend };
+    open(options, switching, program)
 }
 
-/// [`show`] for a program that can only carry out a [`UserCommand`]. The user isn't offered the other actions.
-///
-/// # Errors
-/// Those of [`show`].
-pub fn run(
-    options: Options,
-    mut latest: impl FnMut() -> Option<Arc<Snapshot>>,
-    should_stop: &AtomicBool,
-    mut on_command: impl FnMut(UserCommand),
-    mut on_suspend: impl FnMut(),
-) -> io::Result<()> {
-    let respond = App::respond_within_limits;
-    let on_command = &mut |command: RunCommand| {
-        if let Some(command) = command.into_user() {
-            on_command(command);
-        }
-    };
-    let latest = &mut || latest().map(RunSnapshot::from);
-    open(options, Switching::Unsupported, Host { latest, should_stop, respond, on_command, on_suspend: &mut on_suspend })?;
-    Ok(())
-}
-
-fn open(options: Options, switching: Switching, host: Host<'_>) -> io::Result<Option<Choice>> {
+fn open(options: Options, switching: Switching, program: Program<'_>) -> io::Result<Option<Choice>> {
     if !io::stdout().is_terminal() || !io::stdin().is_terminal() {
         return Err(io::Error::new(
             io::ErrorKind::Unsupported,
@@ -170,7 +144,7 @@ fn open(options: Options, switching: Switching, host: Host<'_>) -> io::Result<Op
     if options.theme != ThemeName::Mono {
         force_color_output(true);
     }
-    let result = Dashboard::open(options, switching, host).and_then(Dashboard::run);
+    let result = Dashboard::open(options, switching, program).and_then(Dashboard::run);
     if !matches!(result, Ok(Some(_))) {
         restore_terminal();
     }
@@ -178,18 +152,19 @@ fn open(options: Options, switching: Switching, host: Host<'_>) -> io::Result<Op
 }
 
 /// The program that runs the dashboard. [`show`] describes the fields.
-struct Host<'a> {
+struct Program<'a> {
     latest: &'a mut dyn FnMut() -> Option<RunSnapshot>,
     should_stop: &'a AtomicBool,
-    respond: fn(&mut App, &Gesture) -> Option<RunCommand>,
-    on_command: &'a mut dyn FnMut(RunCommand),
+    host: Host,
+    /// Also gets the snapshot that the user sees.
+    on_command: &'a mut dyn FnMut(HostCommand, &Snapshot),
     on_suspend: &'a mut dyn FnMut(),
 }
 
 /// An [`App`] on the terminal.
 struct Dashboard<'a> {
     app: App,
-    host: Host<'a>,
+    program: Program<'a>,
     screen: Terminal<CrosstermBackend<Box<dyn Write>>>,
     size: (u16, u16),
     has_mouse: bool,
@@ -215,7 +190,7 @@ impl Drop for Dashboard<'_> {
 }
 
 impl<'a> Dashboard<'a> {
-    fn open(options: Options, switching: Switching, host: Host<'a>) -> io::Result<Self> {
+    fn open(options: Options, switching: Switching, program: Program<'a>) -> io::Result<Self> {
         if !ACTIVE.load(Ordering::SeqCst) {
             enter(options.mouse)?;
         }
@@ -227,7 +202,7 @@ impl<'a> Dashboard<'a> {
         let viewport = Viewport::Fixed(Rect::ZERO);
 
         let mut dashboard = Self {
-            host,
+            program,
             screen: Terminal::with_options(CrosstermBackend::new(output), TerminalOptions { viewport })?,
             size: CLEAR,
             has_mouse: options.mouse,
@@ -241,12 +216,13 @@ impl<'a> Dashboard<'a> {
             last_animation: Instant::now(),
             app: App::new(options),
         };
+        dashboard.app.set_host(dashboard.program.host);
         dashboard.app.set_switching(switching);
         Ok(dashboard)
     }
 
     fn run(mut self) -> io::Result<Option<Choice>> {
-        while ACTIVE.load(Ordering::SeqCst) && !self.host.should_stop.load(Ordering::Relaxed) {
+        while ACTIVE.load(Ordering::SeqCst) && !self.program.should_stop.load(Ordering::Relaxed) {
             self.update();
             if RESUMED.swap(false, Ordering::SeqCst) && self.return_to_terminal()?.is_break() {
                 break;
@@ -277,14 +253,14 @@ impl<'a> Dashboard<'a> {
             self.needs_redraw |= self.app.animate(self.last_animation.elapsed());
             self.last_animation = Instant::now();
         }
-        if let Some(command) = self.app.take_due_command() {
-            (self.host.on_command)(command.into());
+        if let Some(command) = self.app.due_command() {
+            (self.program.on_command)(command, self.app.shown());
         }
     }
 
     /// Gives the app what changes without the user: the run, and the terminal's background.
     fn update(&mut self) {
-        if let Some(snapshot) = (self.host.latest)() {
+        if let Some(snapshot) = (self.program.latest)() {
             self.needs_redraw |= self.app.set_run_snapshot(snapshot);
         }
 
@@ -298,7 +274,7 @@ impl<'a> Dashboard<'a> {
 
     /// Sets the terminal up again after the process was stopped. Breaks if the run ends while it is in the background.
     fn return_to_terminal(&mut self) -> io::Result<ControlFlow<()>> {
-        if !job_control::wait_for_foreground(self.host.should_stop) {
+        if !job_control::wait_for_foreground(self.program.should_stop) {
             return Ok(ControlFlow::Break(()));
         }
         RESUMED.store(false, Ordering::SeqCst);
@@ -366,7 +342,7 @@ impl<'a> Dashboard<'a> {
         if let Gesture::Input(input) = gesture {
             if self.app.is_suspend(input) {
                 restore_terminal();
-                (self.host.on_suspend)();
+                (self.program.on_suspend)();
                 return self.return_to_terminal();
             }
             if self.app.is_for_terminal(input, Action::Redraw) {
@@ -374,9 +350,9 @@ impl<'a> Dashboard<'a> {
             }
         }
 
-        if let Some(command) = (self.host.respond)(&mut self.app, gesture) {
-            let quits = command == UserCommand::Quit.into();
-            (self.host.on_command)(command);
+        if let Some(command) = self.app.command_for(gesture) {
+            let quits = command == HostCommand::Quit;
+            (self.program.on_command)(command, self.app.shown());
             if quits {
                 return Ok(ControlFlow::Break(()));
             }

@@ -11,7 +11,7 @@ use crate::state::{RenderContext, UiState};
 use crate::view_id::Panel;
 use crate::widgets::list::{Cursor, Scroll, rows};
 use ratatui::layout::Rect;
-use rumormill_scenario::state::model::{FaultLine, UserCommand};
+use rumormill_scenario::state::model::{FaultLine, HostCommand};
 
 const FAULTS: Panel = 0;
 const TIMELINE: Panel = 1;
@@ -76,7 +76,7 @@ impl View for Faults {
                 return Outcome::Rejected("select a fault first: its list has the focus now".to_owned());
             }
             Action::UndoSelected if let Some(fault) = self.selected(ui) => {
-                return Outcome::Send(UserCommand::Undo(Some(fault.number)));
+                return Outcome::Send(HostCommand::Undo(Some(fault.number)));
             }
             Action::Back if ui.focus() != FAULTS => {
                 ui.set_focus(FAULTS);

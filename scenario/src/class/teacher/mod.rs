@@ -15,7 +15,7 @@ use super::ranking::Ranking;
 use crate::preset::{Fault, Plan, TimedFault};
 use crate::run::{Action, FaultScheduler, NodeAction};
 use crate::state::RunEvent;
-use crate::state::model::{ClassTopology, LinkEnd, Snapshot, Standing, UserCommand};
+use crate::state::model::{ClassTopology, HostCommand, LinkEnd, Snapshot, Standing};
 use crate::values::{NameTable, Selection, format_duration};
 use links::{edges, relays};
 use rumormill_node::chain::NodeId;
@@ -72,15 +72,16 @@ impl Class {
     }
 
     /// Carries out a command. Returns what was done, or why it was not; `None`: the command does not concern the members.
-    pub fn run(&mut self, command: &UserCommand, snapshot: &Snapshot, now: Time) -> Option<Result<String, String>> {
+    #[doc(hidden)]
+    pub fn perform(&mut self, command: &HostCommand, snapshot: &Snapshot, now: Time) -> Option<Result<String, String>> {
         let elapsed = now.since(self.start);
         self.faults.names = names(snapshot);
         Some(match command {
-            UserCommand::Topology(topology) => {
+            HostCommand::Topology(topology) => {
                 self.topology = *topology;
                 Ok(describe(*topology).to_owned())
             }
-            UserCommand::Inject(TimedFault { kind, duration }) => {
+            HostCommand::Inject(TimedFault { kind, duration }) => {
                 if let Err(reason) = self.check(kind, snapshot) {
                     return Some(Err(reason));
                 }
@@ -88,11 +89,13 @@ impl Class {
                 let duration = duration.unwrap_or(MAX_FAULT).min(MAX_FAULT);
                 self.faults.inject(elapsed, kind.clone(), Some(duration))
             }
-            UserCommand::Resume(node) => self.faults.resume(elapsed, *node),
-            UserCommand::Undo(number) => self.faults.undo(elapsed, *number),
-            UserCommand::ClearFaults => Ok(format!("undid all faults: {}", self.faults.undo_all(elapsed))),
-            UserCommand::SavePreset => Err("a preset cannot contain a class".to_owned()),
-            UserCommand::Ban { node, id, duration, .. } => {
+            HostCommand::Resume(node) => self.faults.resume(elapsed, *node),
+            HostCommand::Undo(number) => self.faults.undo(elapsed, *number),
+            HostCommand::UndoLatest(_) => self.faults.undo(elapsed, None),
+            HostCommand::Add { .. } | HostCommand::DoubleSpend { .. } => Err("only a cluster has this fault".to_owned()),
+            HostCommand::ClearFaults => Ok(format!("undid all faults: {}", self.faults.undo_all(elapsed))),
+            HostCommand::SavePreset(_) => Err("a preset cannot contain a class".to_owned()),
+            HostCommand::Ban { node, id, duration, .. } => {
                 let by = self.member(*node, snapshot);
                 let (Ok(peer), true) = (id.parse::<NodeId>(), by.is_some() || *node == DASHBOARD) else { return None };
                 if !self.members.contains(&peer) || snapshot.node(DASHBOARD).is_some_and(|dashboard| dashboard.id == *id) {
@@ -108,7 +111,7 @@ impl Class {
                 by?;
                 Ok(format!("{} bans {} for {}", snapshot.node_name(*node), name(&peer, snapshot), format_duration(duration)))
             }
-            UserCommand::Unban { node, id, .. } => {
+            HostCommand::Unban { node, id, .. } => {
                 let by = self.member(*node, snapshot);
                 let peer = id.parse::<NodeId>().ok().filter(|_| by.is_some() || *node == DASHBOARD)?;
                 let before = self.bans.len();
@@ -118,14 +121,14 @@ impl Class {
                 let own = || format!("{} has banned it itself: only its user can end that", snapshot.node_name(*node));
                 if ended { Ok(format!("{} unbans {}", snapshot.node_name(*node), name(&peer, snapshot))) } else { Err(own()) }
             }
-            UserCommand::Connect { node, .. } | UserCommand::Forget { node, .. } | UserCommand::Disconnect { node, .. } => {
+            HostCommand::Connect { node, .. } | HostCommand::Forget { node, .. } | HostCommand::Disconnect { node, .. } => {
                 self.member(*node, snapshot)?;
                 Err("the topology decides how members are linked: type :topology ring, or cut a link with c".to_owned())
             }
-            UserCommand::Pay { node, .. }
-            | UserCommand::Replace { node, .. }
-            | UserCommand::Mine { node, .. }
-            | UserCommand::Publish(node) => {
+            HostCommand::Pay { node, .. }
+            | HostCommand::Replace { node, .. }
+            | HostCommand::Mine { node, .. }
+            | HostCommand::Publish(node) => {
                 self.member(*node, snapshot)?;
                 Err(format!("only its user can do that: {} runs on another machine", snapshot.node_name(*node)))
             }
@@ -325,8 +328,8 @@ mod tests {
         let mut orders_at = |second, ban: Option<u64>| {
             let now = START + Duration::from_secs(second);
             if let Some(duration) = ban.map(Duration::from_secs) {
-                let ban = UserCommand::Ban { node: 1, id: id(2).to_string(), name: "ben".to_owned(), duration: Some(duration) };
-                class.run(&ban, &snapshot, now).unwrap().unwrap();
+                let ban = HostCommand::Ban { node: 1, id: id(2).to_string(), name: "ben".to_owned(), duration: Some(duration) };
+                class.perform(&ban, &snapshot, now).unwrap().unwrap();
             }
             class.update(&snapshot, now);
             // As the member gets them.
@@ -346,9 +349,9 @@ mod tests {
     #[test]
     fn sentences_about_faults_name_the_members() {
         let (mut class, snapshot) = class(["dashboard", "anna", "ben"]);
-        let pause = UserCommand::inject(Fault::Pause(2.into()), Some(Duration::from_secs(5)));
-        assert_eq!(class.run(&pause, &snapshot, START), Some(Ok("fault #1: pause ben for 5s".to_owned())));
-        assert_eq!(class.run(&UserCommand::Resume(1), &snapshot, START), Some(Err("anna is not paused".to_owned())));
+        let pause = HostCommand::inject(Fault::Pause(2.into()), Some(Duration::from_secs(5)));
+        assert_eq!(class.perform(&pause, &snapshot, START), Some(Ok("fault #1: pause ben for 5s".to_owned())));
+        assert_eq!(class.perform(&HostCommand::Resume(1), &snapshot, START), Some(Err("anna is not paused".to_owned())));
         let mut texts = Vec::new();
         for event in [0, 5].into_iter().flat_map(|second| class.update(&snapshot, START + Duration::from_secs(second))) {
             match event {

@@ -9,7 +9,7 @@ use super::limits::{CHECKPOINT_BYTES, CHECKPOINT_LINES, CHECKPOINT_NODES, CHECKP
 use super::reader::{Position, Reader};
 use crate::measure::SpeedMeter;
 use crate::state::limits::SPEEDS;
-use crate::state::model::{Abilities, ClockMode, Load, LogLevel, Recording, RunSnapshot, Snapshot, UserCommand};
+use crate::state::model::{Abilities, ClockMode, HostCommand, Load, LogLevel, Recording, RunSnapshot, Snapshot};
 use crate::state::{Record, RunEvent, RunState};
 use crate::values::{Speed, format_duration};
 use std::collections::BTreeMap;
@@ -116,19 +116,20 @@ impl Player {
     ///
     /// # Errors
     /// [`RecordingError::Io`].
-    pub fn handle(&mut self, command: &UserCommand) -> Result<(), RecordingError> {
+    #[doc(hidden)]
+    pub fn perform(&mut self, command: &HostCommand) -> Result<(), RecordingError> {
         self.notice = None;
-        if matches!(command, UserCommand::TogglePause | UserCommand::Step | UserCommand::Seek(_))
+        if matches!(command, HostCommand::TogglePause | HostCommand::Step | HostCommand::Seek(_))
             && self.awaited_slide.take().is_some()
         {
             self.seeking_to = None;
         }
         match command {
-            UserCommand::TogglePause if !self.paused && self.has_ended() => {
+            HostCommand::TogglePause if !self.paused && self.has_ended() => {
                 self.set_notice("this is the end of the recording: seek back first")
             }
-            UserCommand::TogglePause => self.paused = !self.paused,
-            UserCommand::Step => {
+            HostCommand::TogglePause => self.paused = !self.paused,
+            HostCommand::Step => {
                 self.paused = true;
                 if let Some(next) = self.playhead.next_time()? {
                     self.playhead.play(&mut self.checkpoints, self.interval);
@@ -138,10 +139,10 @@ impl Player {
                     self.set_notice("this is the end of the recording");
                 }
             }
-            UserCommand::Speed(percent) => self.speed = Speed::new((*percent).clamp(SPEEDS.0, SPEEDS.1)),
-            UserCommand::Seek(to) => self.begin_seek(*to)?,
-            UserCommand::Slide(slide) => self.go_to_slide(*slide)?,
-            UserCommand::Quit | UserCommand::Listen(_) => {}
+            HostCommand::Speed(percent) => self.speed = Speed::new((*percent).clamp(SPEEDS.0, SPEEDS.1)),
+            HostCommand::Seek(to) => self.begin_seek(*to)?,
+            HostCommand::Slide(slide) => self.go_to_slide(*slide)?,
+            HostCommand::Quit | HostCommand::Listen(_) => {}
             _ => self.set_notice("a recording cannot be changed"),
         }
         Ok(())

@@ -1,7 +1,8 @@
-//! Commands from the dashboard to the run.
+//! Commands from the dashboard and RPC to their host: a cluster, a single node, a watcher or a replay.
 
-use super::{ClassTopology, Transfer};
-use crate::preset::{Fault, TimedFault};
+use super::{ClassTopology, Misconduct, Transfer};
+use crate::preset::{DoubleSpend, Fault, TimedFault};
+use crate::values::Selection;
 use std::time::Duration;
 
 /// The commands that a run supports. The keys of the others are disabled.
@@ -19,13 +20,19 @@ pub struct Abilities {
     pub speed: bool,
     /// More nodes can join the run.
     pub joining: bool,
-    /// Start and stop small payments from a node to its peers.
+    /// Start and stop the automatic payments.
     pub traffic: bool,
 }
 
-/// A command from the user, by the dashboard or RPC.
+/// Identifies something that is in force. Unlike the number of a fault, it is never shown.
+#[doc(hidden)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct EntryId(pub u64);
+
+/// A command from the user. A key, the menu, the command line and RPC differ only in their default arguments.
+#[doc(hidden)]
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum UserCommand {
+pub enum HostCommand {
     Quit,
     /// Inject a fault, which ends after its duration or when it is undone.
     Inject(TimedFault),
@@ -33,7 +40,39 @@ pub enum UserCommand {
     Resume(u32),
     /// Undo the fault with this number, or the last one.
     Undo(Option<u32>),
+    /// Undo the latest thing in force, whether it is a fault or not. The dashboard names the one that it has offered to undo.
+    UndoLatest(Option<EntryId>),
     ClearFaults,
+    /// Have a node break the rules for a while.
+    Misbehave {
+        node: u32,
+        how: Misconduct,
+        duration: Duration,
+    },
+    /// End that early, or the node's double spend.
+    Behave(u32),
+    DoubleSpend {
+        attacker: u32,
+        attempt: DoubleSpend,
+        /// The hash power that the attacker borrows, in parts per million; `None`: it uses its own.
+        share: Option<u32>,
+    },
+    /// Add a node with links to others.
+    Add {
+        /// `None`: the next free index.
+        node: Option<u32>,
+        to: Selection,
+        /// Bytes per second that each peer can send it until it has caught up, so that its download can be watched.
+        bandwidth: Option<u64>,
+    },
+    /// Stop or start mining.
+    Mining {
+        /// `None`: all miners.
+        node: Option<u32>,
+        is_on: bool,
+        /// Hashes per second; `None`: as many as before.
+        rate: Option<u64>,
+    },
     /// Pause or resume the run.
     TogglePause,
     /// Process a single event of a paused run.
@@ -42,8 +81,8 @@ pub enum UserCommand {
     Speed(u32),
     /// Go to a moment of the recording.
     Seek(Duration),
-    /// Save the manual faults as a preset.
-    SavePreset,
+    /// Save the user's changes as a preset, under this name if there is one.
+    SavePreset(Option<String>),
     /// Save the chains of all nodes. The answer is the number of the snapshot.
     SaveChains,
     /// Restart all nodes with the chains of this snapshot, or the last one.
@@ -52,7 +91,7 @@ pub enum UserCommand {
     Topology(ClassTopology),
     /// Publish a test message from a node.
     Publish(u32),
-    /// Start or stop small payments from a single node to its peers.
+    /// Start or stop the automatic payments.
     ToggleTraffic,
     /// Pay from the account of a node.
     Pay {
@@ -120,15 +159,25 @@ pub enum UserCommand {
     Slide(u32),
 }
 
-impl UserCommand {
+impl HostCommand {
+    /// The command for a fault as a preset has it.
     pub fn inject(kind: Fault, duration: Option<Duration>) -> Self {
-        Self::Inject(TimedFault { kind, duration })
+        match (kind, duration) {
+            (Fault::DoubleSpend { attacker, attempt }, None) => Self::DoubleSpend { attacker, attempt, share: None },
+            (Fault::Add { node, to }, None) => Self::Add { node: Some(node), to, bandwidth: None },
+            (kind, duration) => Self::Inject(TimedFault { kind, duration }),
+        }
+    }
+
+    /// Whether it only concerns what is shown of the run, and how fast.
+    pub const fn is_playback(&self) -> bool {
+        use HostCommand::{Listen, Quit, Seek, Slide, Speed, Step, TogglePause};
+        matches!(self, Quit | TogglePause | Step | Speed(_) | Seek(_) | Listen(_) | Slide(_))
     }
 
     /// Whether it changes what the nodes do, and not only how the run is shown or saved.
-    pub(crate) fn changes_network(&self) -> bool {
-        use UserCommand::{Listen, Quit, SaveChains, SavePreset, Seek, Slide, Speed, Step, TogglePause};
-        !matches!(self, Quit | TogglePause | Step | Speed(_) | Seek(_) | SavePreset | SaveChains | Listen(_) | Slide(_))
+    pub const fn changes_network(&self) -> bool {
+        !self.is_playback() && !matches!(self, Self::SavePreset(_) | Self::SaveChains)
     }
 
     /// How long a fault or a ban lasts; `None` for other commands.

@@ -29,8 +29,8 @@ fn submit(popup: &PopUp, view: &mut dyn View, ui: &UiState) -> Result<Outcome, M
     if popup.is_form {
         return payment::submit(popup, ui);
     }
-    if let Some(command) = popup.run_command() {
-        return Ok(Outcome::Run(command));
+    if let Some(command) = popup.command() {
+        return Ok(Outcome::Send(command));
     }
 
     view.choose(popup, ui).map_err(|text| Mistake { field: None, text })?;

@@ -8,15 +8,15 @@ use crate::state::UiState;
 use crate::state::peer_rows::PeerRow;
 use crate::views::View;
 use rumormill_scenario::preset::Fault;
-use rumormill_scenario::state::model::{RunCommand, UserCommand};
+use rumormill_scenario::state::model::HostCommand;
 
 pub(crate) fn perform(action: Action, view: &dyn View, ui: &UiState) -> Outcome {
     match action {
-        Action::Quit => Outcome::Send(UserCommand::Quit),
-        Action::Publish => Outcome::Send(UserCommand::Publish(ui.node)),
-        Action::Mine => Outcome::Send(UserCommand::Mine { node: ui.node, blocks: 1 }),
-        Action::Traffic => Outcome::Send(UserCommand::ToggleTraffic),
-        Action::Dismiss => Outcome::Send(UserCommand::Dismiss(ui.node)),
+        Action::Quit => Outcome::Send(HostCommand::Quit),
+        Action::Publish => Outcome::Send(HostCommand::Publish(ui.node)),
+        Action::Mine => Outcome::Send(HostCommand::Mine { node: ui.node, blocks: 1 }),
+        Action::Traffic => Outcome::Send(HostCommand::ToggleTraffic),
+        Action::Dismiss => Outcome::Send(HostCommand::Dismiss(ui.node)),
         Action::Pay => {
             let peer = view.selected_peer(ui).and_then(PeerRow::connected);
             Outcome::Prompt(payment::form(ui, peer))
@@ -29,8 +29,8 @@ pub(crate) fn perform(action: Action, view: &dyn View, ui: &UiState) -> Outcome 
 }
 
 /// Replaces what the user has typed for an address by the one that it stands for, if the dashboard knows it.
-pub(crate) fn with_known_address(mut command: RunCommand, ui: &UiState) -> RunCommand {
-    if let RunCommand::User(UserCommand::Connect { address, .. } | UserCommand::Forget { address, .. }) = &mut command
+pub(crate) fn with_known_address(mut command: HostCommand, ui: &UiState) -> HostCommand {
+    if let HostCommand::Connect { address, .. } | HostCommand::Forget { address, .. } = &mut command
         && let Some(known) = find_address(address, ui)
     {
         *address = known;
@@ -39,14 +39,11 @@ pub(crate) fn with_known_address(mut command: RunCommand, ui: &UiState) -> RunCo
 }
 
 /// Whether a command is what nodes are marked for.
-pub(crate) const fn uses_up_marks(command: &RunCommand) -> bool {
-    let RunCommand::User(UserCommand::Inject(fault)) = command else {
-        return matches!(command, RunCommand::AddSlowly { .. } | RunCommand::DoubleSpend { .. });
+pub(crate) const fn uses_up_marks(command: &HostCommand) -> bool {
+    let HostCommand::Inject(fault) = command else {
+        return matches!(command, HostCommand::Add { .. } | HostCommand::DoubleSpend { .. });
     };
-    matches!(
-        fault.kind,
-        Fault::Connect { .. } | Fault::Unlink { .. } | Fault::Partition { .. } | Fault::Add { .. } | Fault::DoubleSpend { .. }
-    )
+    matches!(fault.kind, Fault::Connect { .. } | Fault::Unlink { .. } | Fault::Partition { .. })
 }
 
 /// Tells the run when the user opens or leaves the messages on a link.
@@ -57,7 +54,7 @@ pub(crate) struct Listener {
 }
 
 impl Listener {
-    pub(crate) fn update(&mut self, ui: &UiState) -> Option<UserCommand> {
+    pub(crate) fn update(&mut self, ui: &UiState) -> Option<HostCommand> {
         let link = ui.listening().map(|link| (link.node, link.peer.clone()));
         // A recording has all that it will ever have.
         if link == self.link || ui.snapshot.recording.is_some() {
@@ -65,6 +62,6 @@ impl Listener {
         }
 
         self.link.clone_from(&link);
-        Some(UserCommand::Listen(link))
+        Some(HostCommand::Listen(link))
     }
 }

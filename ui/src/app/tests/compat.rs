@@ -5,6 +5,7 @@
 use super::*;
 use rumormill_scenario::preset::{DoubleSpend, Fault};
 use rumormill_scenario::state::RunEvent;
+use rumormill_scenario::state::model::UserCommand;
 use rumormill_scenario::values::Selection;
 
 fn older_program(snapshot: Arc<Snapshot>) -> App {

@@ -140,7 +140,7 @@ fn nodes_of_a_large_cluster_can_be_chosen() {
     assert!(page(&mut app).contains("9 of 40 nodes"));
     let choose = |app: &mut App, text: &str| {
         press(app, "|");
-        app.respond(&Input::Key(Key { code: KeyCode::Char('u'), control: true }).into());
+        app.command_for(&Input::Key(Key { code: KeyCode::Char('u'), control: true }).into());
         press(app, &format!("{text}\n"));
         page(app)
     };

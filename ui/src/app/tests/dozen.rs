@@ -117,7 +117,7 @@ fn dead_nodes_are_in_sight_on_any_screen() {
         let page = screen(&mut app, size);
         assert!(page.contains("✗ node12 down") && page.contains("▲ node11 no answer"), "{page}");
     }
-    assert_eq!(press(&mut app, "GD"), Some(UserCommand::Dismiss(12).into()));
+    assert_eq!(press(&mut app, "GD"), Some(HostCommand::Dismiss(12)));
 }
 
 #[test]
@@ -184,7 +184,7 @@ fn paste_is_taken_whole_or_refused() {
     let paste = |keys: &str, pasted: &str| {
         let mut app = app();
         press(&mut app, keys);
-        app.respond(&Input::Paste(pasted.to_owned()).into());
+        app.command_for(&Input::Paste(pasted.to_owned()).into());
         app
     };
 
@@ -215,10 +215,10 @@ fn peer_can_be_named_wherever_an_address_is_expected() {
     let mut run = node_with_peers(2);
     run.disconnect(500, 0, 2, 2);
     let mut app = showing(run.run_snapshot(1_000));
-    let expected = UserCommand::Connect { node: 0, address: "127.0.0.1:8002".to_owned() };
-    assert_eq!(app.respond(&Gesture::Command("connect :8002".to_owned())), Some(expected.into()));
+    let expected = HostCommand::Connect { node: 0, address: "127.0.0.1:8002".to_owned() };
+    assert_eq!(app.command_for(&Gesture::Command("connect :8002".to_owned())), Some(expected.into()));
 
-    assert_eq!(app.respond(&Gesture::Command("pay 8001 1,50".to_owned())), None);
+    assert_eq!(app.command_for(&Gesture::Command("pay 8001 1,50".to_owned())), None);
     assert!(
         app.notices.message.as_ref().is_some_and(|message| message.starts_with("1,50 is no amount")),
         "{:?}",

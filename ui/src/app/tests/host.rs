@@ -65,7 +65,7 @@ pub(super) fn app_with(theme: ThemeName, glyphs: GlyphSet, sample: impl Sample) 
 }
 
 /// Presses keys, with a line feed for Enter, and returns the command of the last one.
-pub(super) fn press(app: &mut App, keys: &str) -> Option<RunCommand> {
+pub(super) fn press(app: &mut App, keys: &str) -> Option<HostCommand> {
     let mut command = None;
     for character in keys.chars() {
         let code = if character == '\n' { KeyCode::Enter } else { KeyCode::Char(character) };
@@ -74,12 +74,12 @@ pub(super) fn press(app: &mut App, keys: &str) -> Option<RunCommand> {
     command
 }
 
-pub(super) fn press_code(app: &mut App, code: KeyCode) -> Option<RunCommand> {
-    app.respond(&Input::Key(Key { code, control: false }).into())
+pub(super) fn press_code(app: &mut App, code: KeyCode) -> Option<HostCommand> {
+    app.command_for(&Input::Key(Key { code, control: false }).into())
 }
 
 /// Presses the first key of an action and returns its command.
-pub(super) fn act(app: &mut App, action: Action) -> Option<RunCommand> {
+pub(super) fn act(app: &mut App, action: Action) -> Option<HostCommand> {
     let mode = app.input_mode();
     let mut enabled = app.keys.bindings().iter().filter(|binding| binding.is_enabled(mode, &app.ui.snapshot));
     let Some(binding) = enabled.find(|binding| binding.action == action) else {
@@ -87,5 +87,5 @@ pub(super) fn act(app: &mut App, action: Action) -> Option<RunCommand> {
     };
 
     let key = binding.keys[0];
-    app.respond(&Input::Key(key).into())
+    app.command_for(&Input::Key(key).into())
 }

@@ -13,7 +13,7 @@ fn check_key(action: Action) {
     let mut app = app();
     page(&mut app);
     match action {
-        Action::Quit => assert_eq!(act(&mut app, action), Some(UserCommand::Quit.into())),
+        Action::Quit => assert_eq!(act(&mut app, action), Some(HostCommand::Quit)),
         Action::Help => {
             act(&mut app, action);
             assert!(page(&mut app).contains("Esc closes"));
@@ -287,13 +287,13 @@ fn check_key(action: Action) {
             act(&mut app, action);
             assert_eq!(app.ui.node, 0);
             show(&mut app, snapshots::replay(snapshots::TICK));
-            assert_eq!(act(&mut app, action), Some(UserCommand::Seek(Duration::ZERO).into()));
+            assert_eq!(act(&mut app, action), Some(HostCommand::Seek(Duration::ZERO)));
         }
         Action::End => {
             act(&mut app, action);
             assert_eq!(app.ui.node, 7);
             show(&mut app, snapshots::replay(snapshots::TICK));
-            assert_eq!(act(&mut app, action), Some(UserCommand::Seek(Duration::from_secs(600)).into()));
+            assert_eq!(act(&mut app, action), Some(HostCommand::Seek(Duration::from_secs(600))));
         }
         other => check_run_key(&mut app, other),
     }
@@ -301,9 +301,9 @@ fn check_key(action: Action) {
 
 fn check_run_key(app: &mut App, action: Action) {
     let duration = Some(Duration::from_secs(30));
-    let link = |fault| UserCommand::inject(Fault::link(0, None, fault), Some(Duration::from_secs(60)));
+    let link = |fault| HostCommand::inject(Fault::link(0, None, fault), Some(Duration::from_secs(60)));
     let replay = || snapshots::replay(snapshots::TICK);
-    let seek = |seconds| Some(UserCommand::Seek(Duration::from_secs(seconds)).into());
+    let seek = |seconds| Some(HostCommand::Seek(Duration::from_secs(seconds)));
     match action {
         Action::Kill
         | Action::PauseNode
@@ -314,10 +314,10 @@ fn check_run_key(app: &mut App, action: Action) {
         | Action::Bandwidth => {
             assert_eq!(act(app, action), None, "it opens a pop-up");
             let wanted = match action {
-                Action::Kill => UserCommand::inject(Fault::Kill(0.into()), duration),
-                Action::PauseNode => UserCommand::inject(Fault::Pause(0.into()), duration),
+                Action::Kill => HostCommand::inject(Fault::Kill(0.into()), duration),
+                Action::PauseNode => HostCommand::inject(Fault::Pause(0.into()), duration),
                 Action::Cut => link(LinkChange::cut()),
-                Action::Partition => UserCommand::inject(Fault::separate([0]), Some(Duration::from_secs(60))),
+                Action::Partition => HostCommand::inject(Fault::separate([0]), Some(Duration::from_secs(60))),
                 Action::Latency => link(LinkChange::latency(Duration::from_millis(200))),
                 Action::Loss => link(LinkChange::loss(200_000)),
                 _ => link(LinkChange::bandwidth(50_000)),
@@ -325,16 +325,16 @@ fn check_run_key(app: &mut App, action: Action) {
             assert_eq!(act(app, Action::Confirm), Some(wanted.into()));
             assert_eq!(app.input_mode(), InputMode::View(ViewId::Cluster));
         }
-        Action::Restart => assert_eq!(act(app, action), Some(UserCommand::inject(Fault::Restart(0.into()), None).into())),
+        Action::Restart => assert_eq!(act(app, action), Some(HostCommand::inject(Fault::Restart(0.into()), None))),
         Action::AddNode => {
             press(app, "jvjj");
-            let Some(RunCommand::AddSlowly { to, .. }) = act(app, action) else { panic!("no node is added") };
+            let Some(HostCommand::Add { to, .. }) = act(app, action) else { panic!("no node is added") };
             assert_eq!(to, Selection::of_nodes([1, 3]));
         }
         Action::DoubleSpend => {
             assert_eq!(act(app, action), None, "it opens a pop-up");
             let attempt = DoubleSpend { give_up: 6, ..DoubleSpend::against(1) };
-            let attack = RunCommand::DoubleSpend { attacker: 0, attempt, share: 750_000 };
+            let attack = HostCommand::DoubleSpend { attacker: 0, attempt, share: Some(750_000) };
             assert_eq!(act(app, Action::Confirm), Some(attack));
         }
         Action::RemoveNode | Action::HashPower => {
@@ -343,15 +343,15 @@ fn check_run_key(app: &mut App, action: Action) {
                 Action::RemoveNode => Fault::Remove(0.into()),
                 _ => Fault::HashPower { share: 300_000, node: 0 },
             };
-            assert_eq!(act(app, Action::Confirm), Some(UserCommand::inject(wanted, None).into()));
+            assert_eq!(act(app, Action::Confirm), Some(HostCommand::inject(wanted, None)));
         }
         Action::ToggleLink => {
             assert_eq!(act(app, action), None);
             assert!(page(app).contains("mark one node with v"));
             press(app, "vj");
-            assert_eq!(act(app, action), Some(UserCommand::inject(Fault::Unlink { from: 1, to: 0 }, None).into()));
+            assert_eq!(act(app, action), Some(HostCommand::inject(Fault::Unlink { from: 1, to: 0 }, None)));
             press(app, "gvjjj");
-            assert_eq!(act(app, action), Some(UserCommand::inject(Fault::Connect { from: 3, to: 0 }, None).into()));
+            assert_eq!(act(app, action), Some(HostCommand::inject(Fault::Connect { from: 3, to: 0 }, None)));
         }
         Action::NextLink => {
             for to in [Some(1), Some(4), Some(7), None] {
@@ -362,7 +362,7 @@ fn check_run_key(app: &mut App, action: Action) {
             assert!(page(app).contains("link n0-n1"));
             act(app, Action::Cut);
             let cut = Fault::link(0, Some(1), LinkChange::cut());
-            assert_eq!(act(app, Action::Confirm), Some(UserCommand::inject(cut, LINK_FAULT).into()));
+            assert_eq!(act(app, Action::Confirm), Some(HostCommand::inject(cut, LINK_FAULT)));
             act(app, Action::Back);
             assert_eq!(app.ui.here().link_to, None);
         }
@@ -373,32 +373,32 @@ fn check_run_key(app: &mut App, action: Action) {
             assert!(page(app).contains("2 marked"));
             act(app, action);
             act(app, Action::Partition);
-            assert_eq!(act(app, Action::Confirm), Some(UserCommand::inject(Fault::separate([0]), LINK_FAULT).into()));
+            assert_eq!(act(app, Action::Confirm), Some(HostCommand::inject(Fault::separate([0]), LINK_FAULT)));
         }
-        Action::Undo => assert_eq!(act(app, action), Some(RunCommand::UndoLatest)),
+        Action::Undo => assert_eq!(act(app, action), Some(HostCommand::UndoLatest(None))),
         Action::UndoSelected => {
             act(app, Action::Show(ViewId::Faults));
-            assert_eq!(act(app, action), Some(UserCommand::Undo(Some(1)).into()));
+            assert_eq!(act(app, action), Some(HostCommand::Undo(Some(1))));
             act(app, Action::Down);
-            assert_eq!(act(app, action), Some(UserCommand::Undo(Some(2)).into()));
+            assert_eq!(act(app, action), Some(HostCommand::Undo(Some(2))));
         }
         Action::ClearFaults => {
             act(app, Action::Show(ViewId::Faults));
             assert_eq!(act(app, action), None, "it opens a pop-up");
             assert!(page(app).contains("Undo all 2 faults"));
-            assert_eq!(act(app, Action::Confirm), Some(UserCommand::ClearFaults.into()));
+            assert_eq!(act(app, Action::Confirm), Some(HostCommand::ClearFaults));
         }
         Action::SavePreset => {
             act(app, Action::Show(ViewId::Faults));
-            assert_eq!(act(app, action), Some(UserCommand::SavePreset.into()));
+            assert_eq!(act(app, action), Some(HostCommand::SavePreset(None)));
         }
         Action::Mine => {
             app.ui.node = 3;
-            assert_eq!(act(app, action), Some(UserCommand::Mine { node: 3, blocks: 1 }.into()));
+            assert_eq!(act(app, action), Some(HostCommand::Mine { node: 3, blocks: 1 }));
         }
         Action::Publish => {
             app.ui.node = 3;
-            assert_eq!(act(app, action), Some(UserCommand::Publish(3).into()));
+            assert_eq!(act(app, action), Some(HostCommand::Publish(3)));
         }
         Action::Connect => {
             app.ui.node = 3;
@@ -408,13 +408,13 @@ fn check_run_key(app: &mut App, action: Action) {
             assert_eq!(act(app, Action::Confirm), None, "the address is empty");
             assert!(page(app).contains("type the address first"));
             for character in "10.0.0.1:80-81x".chars() {
-                app.respond(&Input::Key(Key { code: KeyCode::Char(character), control: false }).into());
+                app.command_for(&Input::Key(Key { code: KeyCode::Char(character), control: false }).into());
             }
             for _ in 0..4 {
                 act(app, Action::DeleteInputCharacter);
             }
             assert!(page(app).contains("10.0.0.1:80"));
-            assert_eq!(act(app, Action::Confirm), Some(UserCommand::Connect { node: 3, address: "10.0.0.1:80".into() }.into()));
+            assert_eq!(act(app, Action::Confirm), Some(HostCommand::Connect { node: 3, address: "10.0.0.1:80".into() }));
         }
         Action::Forget => {
             let mut snapshot = Snapshot::clone(&app.ui.snapshot);
@@ -434,13 +434,11 @@ fn check_run_key(app: &mut App, action: Action) {
             show(app, snapshot);
             act(app, Action::Show(ViewId::Peers));
             assert_eq!(act(app, action), None, "it opens a pop-up");
-            assert_eq!(act(app, Action::Confirm), Some(UserCommand::Forget { node: 0, address }.into()));
+            assert_eq!(act(app, Action::Confirm), Some(HostCommand::Forget { node: 0, address }));
         }
         Action::Disconnect => {
             act(app, Action::Show(ViewId::Peers));
-            assert!(
-                matches!(act(app, action), Some(RunCommand::User(UserCommand::Disconnect { node: 0, id, .. })) if id.len() == 64)
-            );
+            assert!(matches!(act(app, action), Some(HostCommand::Disconnect { node: 0, id, .. }) if id.len() == 64));
         }
         Action::Ban => {
             act(app, Action::Show(ViewId::Peers));
@@ -449,18 +447,13 @@ fn check_run_key(app: &mut App, action: Action) {
             act(app, Action::Decrease);
             act(app, Action::Confirm).map_or_else(
                 || panic!("no command"),
-                |command| {
-                    assert!(
-                        matches!(command, RunCommand::User(UserCommand::Ban { node: 0, duration: Some(_), .. })),
-                        "{command:?}"
-                    )
-                },
+                |command| assert!(matches!(command, HostCommand::Ban { node: 0, duration: Some(_), .. }), "{command:?}"),
             );
         }
         Action::Unban => {
             app.ui.node = 3;
             act(app, Action::Show(ViewId::Peers));
-            assert!(matches!(act(app, action), Some(RunCommand::User(UserCommand::Unban { node: 3, .. }))), "it has only one");
+            assert!(matches!(act(app, action), Some(HostCommand::Unban { node: 3, .. })), "it has only one");
             let mut snapshot = Snapshot::clone(&app.ui.snapshot);
             let bans = &mut snapshot.nodes[3].bans;
             bans.push(rumormill_scenario::state::model::Ban { id: "ab".repeat(32), ..bans[0].clone() });
@@ -469,7 +462,7 @@ fn check_run_key(app: &mut App, action: Action) {
             assert_eq!(act(app, action), None);
             assert!(page(app).contains("select a ban first"));
             act(app, Action::Last);
-            assert!(matches!(act(app, action), Some(RunCommand::User(UserCommand::Unban { node: 3, id, .. })) if id.len() == 64));
+            assert!(matches!(act(app, action), Some(HostCommand::Unban { node: 3, id, .. }) if id.len() == 64));
             press(app, "kk");
             assert_eq!(act(app, action), None, "a peer is selected again");
         }
@@ -477,7 +470,7 @@ fn check_run_key(app: &mut App, action: Action) {
             let mut snapshot = snapshots::single_node(snapshots::TICK);
             snapshot.controls.traffic = true;
             show(app, snapshot);
-            assert_eq!(act(app, action), Some(UserCommand::ToggleTraffic.into()));
+            assert_eq!(act(app, action), Some(HostCommand::ToggleTraffic));
         }
         Action::Pay => {
             act(app, Action::Show(ViewId::Payments));
@@ -491,10 +484,10 @@ fn check_run_key(app: &mut App, action: Action) {
             let title = if action == Action::Bump { "Bump the cancellation 33333333" } else { "Cancel 11111111 of 12.50" };
             assert!(page(app).contains(title), "{}", page(app));
         }
-        Action::Pause => assert_eq!(act(app, action), Some(UserCommand::TogglePause.into())),
-        Action::Step => assert_eq!(act(app, action), Some(UserCommand::Step.into())),
-        Action::Faster => assert_eq!(act(app, action), Some(UserCommand::Speed(200).into())),
-        Action::Slower => assert_eq!(act(app, action), Some(UserCommand::Speed(50).into())),
+        Action::Pause => assert_eq!(act(app, action), Some(HostCommand::TogglePause)),
+        Action::Step => assert_eq!(act(app, action), Some(HostCommand::Step)),
+        Action::Faster => assert_eq!(act(app, action), Some(HostCommand::Speed(200))),
+        Action::Slower => assert_eq!(act(app, action), Some(HostCommand::Speed(50))),
         Action::SeekBack | Action::SeekForward | Action::PreviousMark | Action::NextMark => {
             show(app, replay());
             let wanted = match action {
@@ -510,7 +503,7 @@ fn check_run_key(app: &mut App, action: Action) {
             let mut snapshot = Snapshot { kind: RunKind::Watch, controls, ..Snapshot::clone(&app.ui.snapshot) };
             snapshot.nodes[0].state = NodeState::Down;
             show(app, snapshot);
-            assert_eq!(act(app, action), Some(UserCommand::Dismiss(0).into()));
+            assert_eq!(act(app, action), Some(HostCommand::Dismiss(0)));
         }
         Action::NextNetwork => {
             let named = |name: &str| Snapshot {
@@ -553,9 +546,9 @@ fn check_edit(action: Action, expected: &str) {
     for (key, prompt) in keys.iter().flat_map(|key| [(key, "/"), (key, ":")]) {
         let mut app = app();
         press(&mut app, prompt);
-        app.respond(&Input::Paste("ab\tc\nd\n".to_owned()).into());
+        app.command_for(&Input::Paste("ab\tc\nd\n".to_owned()).into());
         act(&mut app, Action::CursorLeft);
-        app.respond(&Input::Key(*key).into());
+        app.command_for(&Input::Key(*key).into());
         press(&mut app, "X");
         assert!(
             page(&mut app).lines().last().unwrap().starts_with(&format!(" {prompt}{expected} ")),
@@ -570,7 +563,7 @@ fn check_edit(action: Action, expected: &str) {
 fn field_of_a_form_is_edited_like_a_command_and_scrolls_with_its_cursor() {
     let mut app = app();
     press(&mut app, "$");
-    app.respond(&Input::Paste(format!("Zoë{}end\n", "-".repeat(100))).into());
+    app.command_for(&Input::Paste(format!("Zoë{}end\n", "-".repeat(100))).into());
     assert!(page(&mut app).contains("---end") && !page(&mut app).contains("Zoë"));
     for action in [Action::CursorToStart, Action::CursorRight, Action::DeleteNextCharacter] {
         act(&mut app, action);
@@ -599,7 +592,7 @@ fn check_popup_key(app: &mut App, action: Action) {
             assert_eq!(act(app, action), None);
             assert!(!page(app).contains("Latency on"));
         }
-        Action::Confirm => assert!(matches!(act(app, action), Some(RunCommand::User(UserCommand::Inject(_))))),
+        Action::Confirm => assert!(matches!(act(app, action), Some(HostCommand::Inject(_)))),
         Action::PreviousField | Action::NextField => {
             act(app, action);
             press(app, "77");
@@ -635,8 +628,8 @@ fn popup_receives_all_keys() {
     assert_eq!(press(&mut app, "P8x"), None, "letters have no effect");
     assert_eq!(app.ui.view(), ViewId::Cluster);
     let control_c = Key { code: KeyCode::Char('c'), control: true };
-    assert_eq!(app.respond(&Input::Key(control_c).into()), None);
-    assert_eq!(app.respond(&Input::Key(control_c).into()), Some(UserCommand::Quit.into()));
+    assert_eq!(app.command_for(&Input::Key(control_c).into()), None);
+    assert_eq!(app.command_for(&Input::Key(control_c).into()), Some(HostCommand::Quit));
 }
 
 #[test]
@@ -750,7 +743,7 @@ fn wheel_scrolls_the_panel_under_the_mouse() {
     press(&mut app, "7");
     page(&mut app);
     let wheel = |app: &mut App, column: u16, row: u16| {
-        app.respond(&Input::Wheel { column, row, up: false }.into());
+        app.command_for(&Input::Wheel { column, row, up: false }.into());
     };
     let selected_fault = |page: &str| page.lines().find(|line| line.contains("▎ #")).map(str::to_owned);
     let before = page(&mut app);

@@ -2,7 +2,7 @@
 
 use super::*;
 use rumormill_scenario::preset::Fault;
-use rumormill_scenario::state::model::{FaultKind, FaultLine, Link, LinkConditions, LinkEnd, Misconduct, RunCommand, RunKind};
+use rumormill_scenario::state::model::{FaultKind, FaultLine, HostCommand, Link, LinkConditions, LinkEnd, Misconduct, RunKind};
 use std::sync::LazyLock;
 use std::time::Duration;
 
@@ -15,13 +15,13 @@ fn app_of(snapshot: RunSnapshot) -> App {
     app_with(ThemeName::Default, GlyphSet::Unicode, snapshot)
 }
 
-fn key(app: &mut App, code: KeyCode) -> Option<RunCommand> {
+fn key(app: &mut App, code: KeyCode) -> Option<HostCommand> {
     drawn(app, 130, 40);
     press_code(app, code)
 }
 
 /// Presses keys, with a line feed for Enter, and returns the command of the last one.
-pub(super) fn keys(app: &mut App, keys: &str) -> Option<RunCommand> {
+pub(super) fn keys(app: &mut App, keys: &str) -> Option<HostCommand> {
     let code = |character| if character == '\n' { KeyCode::Enter } else { KeyCode::Char(character) };
     keys.chars().map(|character| key(app, code(character))).last().flatten()
 }
@@ -41,9 +41,9 @@ fn find(app: &mut App, wanted: &str) -> (u16, u16) {
     panic!("no {wanted:?} in\n{screen}");
 }
 
-fn click(app: &mut App, wanted: &str) -> Option<RunCommand> {
+fn click(app: &mut App, wanted: &str) -> Option<HostCommand> {
     let (column, row) = find(app, wanted);
-    app.respond(&Input::Click { column, row }.into())
+    app.command_for(&Input::Click { column, row }.into())
 }
 
 #[test]
@@ -94,7 +94,7 @@ fn menu_is_drawn_at_every_size() {
 
 #[test]
 fn entry_does_what_its_key_does_with_enter_the_key_or_a_click() {
-    let mine = Some(UserCommand::Mine { node: 1, blocks: 1 }.into());
+    let mine = Some(HostCommand::Mine { node: 1, blocks: 1 });
     assert_eq!(keys(&mut app_of(ring()), "jfj\n"), mine);
     assert_eq!(keys(&mut app_of(ring()), "jfN"), mine);
 
@@ -110,17 +110,17 @@ fn arrows_go_from_column_to_column() {
     keys(&mut app, "fj");
     key(&mut app, KeyCode::Right);
     key(&mut app, KeyCode::Right);
-    assert_eq!(keys(&mut app, "\n"), Some(UserCommand::inject(Fault::Restart(0.into()), None).into()));
+    assert_eq!(keys(&mut app, "\n"), Some(HostCommand::inject(Fault::Restart(0.into()), None)));
 }
 
 #[test]
 fn right_click_opens_the_menu_of_a_node_or_a_link_and_a_click_beside_it_closes_it() {
     let mut app = app_of(ring());
     let (column, row) = find(&mut app, "n7 ");
-    app.respond(&Gesture::RightClick { column, row });
+    app.command_for(&Gesture::RightClick { column, row });
     assert!(screen(&mut app).contains("What should n7 do?"));
 
-    app.respond(&Gesture::RightClick { column: column + 10, row });
+    app.command_for(&Gesture::RightClick { column: column + 10, row });
     assert!(screen(&mut app).contains("What should happen to the link n0-n7?"));
 
     assert_eq!(click(&mut app, "Ring of eight"), None);
@@ -132,7 +132,7 @@ fn misbehavior_asks_for_its_length_and_the_same_entry_ends_it() {
     let mut app = app_of(ring());
     keys(&mut app, "f");
     click(&mut app, "Spam its peers");
-    let spam = |seconds| Some(RunCommand::Misbehave { node: 0, how: Misconduct::Spam, duration: Duration::from_secs(seconds) });
+    let spam = |seconds| Some(HostCommand::Misbehave { node: 0, how: Misconduct::Spam, duration: Duration::from_secs(seconds) });
     assert_eq!(keys(&mut app, &format!("{}\n", "+".repeat(20))), spam(3_600));
     assert_eq!(keys(&mut app, ":misbehave spam\n"), spam(30));
     assert_eq!(keys(&mut app, ":misbehave 5s spam n0\n"), spam(5));
@@ -142,15 +142,15 @@ fn misbehavior_asks_for_its_length_and_the_same_entry_ends_it() {
     edit(&mut spamming).faults.push(FaultLine { number: 1, nodes: vec![0], ..FaultLine::default() });
     show(&mut app, spamming);
     keys(&mut app, "f");
-    assert_eq!(click(&mut app, "Stop spamming"), Some(RunCommand::Behave(0)));
+    assert_eq!(click(&mut app, "Stop spamming"), Some(HostCommand::Behave(0)));
 }
 
 #[test]
 fn commands_name_their_words_and_their_other_names() {
     let mut app = app_of(ring());
-    assert_eq!(keys(&mut app, ":mining all off\n"), Some(RunCommand::Mining { node: None, is_on: false }));
-    assert_eq!(keys(&mut app, ":mining on n2\n"), Some(RunCommand::Mining { node: Some(2), is_on: true }));
-    assert_eq!(keys(&mut app, ":save demo\n"), Some(RunCommand::SaveAs("demo".to_owned())));
+    assert_eq!(keys(&mut app, ":mining all off\n"), Some(HostCommand::Mining { node: None, is_on: false, rate: None }));
+    assert_eq!(keys(&mut app, ":mining on n2\n"), Some(HostCommand::Mining { node: Some(2), is_on: true, rate: None }));
+    assert_eq!(keys(&mut app, ":save demo\n"), Some(HostCommand::SavePreset(Some("demo".to_owned()))));
 
     for (typed, answer) in [
         ("misbehave n3 lie", "lie is unknown; misbehave needs one of spam, invalid-blocks, forged-payments"),
@@ -168,7 +168,7 @@ fn double_spend_offers_enough_hash_power() {
     let mut app = app_of(ring());
     keys(&mut app, "!");
     assert!(text(&drawn(&mut app, 80, 24)).contains("With half of the hash power or less, an attack will probably fail"));
-    assert!(matches!(keys(&mut app, "\n"), Some(RunCommand::DoubleSpend { attacker: 0, share: 750_000, .. })));
+    assert!(matches!(keys(&mut app, "\n"), Some(HostCommand::DoubleSpend { attacker: 0, share: Some(750_000), .. })));
 }
 
 #[test]
@@ -207,10 +207,10 @@ fn cluster_has_no_empty_address_book() {
 
 #[test]
 fn each_action_without_a_key_sends_its_command() {
-    let misbehave = |how| RunCommand::Misbehave { node: 0, how, duration: Duration::from_secs(30) };
+    let misbehave = |how| HostCommand::Misbehave { node: 0, how, duration: Duration::from_secs(30) };
     let commands = [
-        ("mining", RunCommand::Mining { node: Some(0), is_on: false }),
-        ("all-mining", RunCommand::Mining { node: None, is_on: false }),
+        ("mining", HostCommand::Mining { node: Some(0), is_on: false, rate: None }),
+        ("all-mining", HostCommand::Mining { node: None, is_on: false, rate: None }),
         ("spam", misbehave(Misconduct::Spam)),
         ("invalid-blocks", misbehave(Misconduct::InvalidBlocks)),
         ("forged-payments", misbehave(Misconduct::ForgedPayments)),
@@ -218,7 +218,7 @@ fn each_action_without_a_key_sends_its_command() {
 
     let mut app = app_of(ring());
     for (name, command) in commands {
-        let sent = app.respond(&Gesture::Action(name.to_owned())).or_else(|| key(&mut app, KeyCode::Enter));
+        let sent = app.command_for(&Gesture::Action(name.to_owned())).or_else(|| key(&mut app, KeyCode::Enter));
         assert_eq!(sent, Some(command));
     }
 }

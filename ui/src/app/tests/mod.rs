@@ -374,12 +374,12 @@ fn mouse_selects_and_scrolls() {
     let mut app = app();
     let shown = page(&mut app);
     let click = |app: &mut App, column: u16, row: u16| {
-        app.respond(&Input::Click { column, row }.into());
+        app.command_for(&Input::Click { column, row }.into());
     };
     let line = shown.lines().position(|line| line.contains("● n5 ") && line.contains("in sync")).expect("n5's row") as u16;
     click(&mut app, 70, line);
     assert_eq!(app.ui.node, 5);
-    app.respond(&Input::Wheel { column: 70, row: line, up: true }.into());
+    app.command_for(&Input::Wheel { column: 70, row: line, up: true }.into());
     assert_eq!(app.ui.node, 2);
     page(&mut app);
     click(&mut app, 26, 1);
@@ -390,11 +390,11 @@ fn mouse_selects_and_scrolls() {
 #[test]
 fn paste_is_ignored_outside_text_fields() {
     let mut app = app();
-    app.respond(&Input::Paste("q".into()).into());
+    app.command_for(&Input::Paste("q".into()).into());
     act(&mut app, Action::Filter);
-    app.respond(&Input::Paste("bl\nock\u{1b}".into()).into());
+    app.command_for(&Input::Paste("bl\nock\u{1b}".into()).into());
     assert_eq!(app.pages.view(&app.ui).filter(&app.ui).map(|filter| filter.clone()), Some("bl ock".to_owned()));
-    app.respond(&Input::Paste("x".repeat(9000)).into());
+    app.command_for(&Input::Paste("x".repeat(9000)).into());
     assert_eq!(app.pages.view(&app.ui).filter(&app.ui).map(|filter| filter.len()), Some("bl ock".len()));
 }
 

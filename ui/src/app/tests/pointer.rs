@@ -14,9 +14,9 @@ fn position(app: &mut App, part: &str) -> Gesture {
 }
 
 #[track_caller]
-fn click(app: &mut App, part: &str) -> Option<RunCommand> {
+fn click(app: &mut App, part: &str) -> Option<HostCommand> {
     let click = position(app, part);
-    app.respond(&click)
+    app.command_for(&click)
 }
 
 #[test]
@@ -30,7 +30,7 @@ fn hints_do_what_their_keys_do() {
     assert!(app.ui.location.shows(Overlay::Help));
     click(&mut app, "6 Chain");
     assert!(!app.ui.location.shows(Overlay::Help) && app.ui.view() == ViewId::Chain);
-    assert_eq!(click(&mut app, "q quit"), Some(UserCommand::Quit.into()));
+    assert_eq!(click(&mut app, "q quit"), Some(HostCommand::Quit));
 }
 
 #[test]
@@ -38,8 +38,8 @@ fn pop_up_is_filled_in_with_clicks() {
     let (mut clicked, mut typed) = (app(), app());
     let hint = position(&mut clicked, "l latency");
     // A double click does not reach the pop-up.
-    clicked.respond(&hint);
-    clicked.respond(&hint);
+    clicked.command_for(&hint);
+    clicked.command_for(&hint);
     click(&mut clicked, "6 Chain");
     click(&mut clicked, "▸");
     let command = click(&mut clicked, "Enter applies");
@@ -56,11 +56,11 @@ fn controls_are_those_of_the_view() {
     let mut app = app();
     let offered = |app: &App| ["kill", "cluster", "chain"].map(|name| app.actions().any(|action| action == name));
     assert_eq!(offered(&app), [true, false, true]);
-    app.respond(&Gesture::Action("kill".to_owned()));
+    app.command_for(&Gesture::Action("kill".to_owned()));
     assert!(app.popup.is_some());
-    app.respond(&Gesture::Action("chain".to_owned()));
+    app.command_for(&Gesture::Action("chain".to_owned()));
     assert_eq!(offered(&app), [false, true, false]);
-    app.respond(&Gesture::Action("kill".to_owned()));
+    app.command_for(&Gesture::Action("kill".to_owned()));
     assert!(app.popup.is_none());
 }
 
@@ -70,11 +70,11 @@ fn command_does_not_confirm_an_open_pop_up() {
     press(&mut app, "x");
     let delay = Fault::link(2, None, LinkChange::latency(Duration::from_millis(70)));
     assert_eq!(
-        app.respond(&Gesture::Command("latency n2 70ms 5s".to_owned())),
-        Some(UserCommand::inject(delay, Some(Duration::from_secs(5))).into())
+        app.command_for(&Gesture::Command("latency n2 70ms 5s".to_owned())),
+        Some(HostCommand::inject(delay, Some(Duration::from_secs(5))))
     );
     assert!(app.popup.is_none());
-    assert!(app.respond(&Gesture::Command("nonsense".to_owned())).is_none() && app.notices.message.is_some());
+    assert!(app.command_for(&Gesture::Command("nonsense".to_owned())).is_none() && app.notices.message.is_some());
 }
 
 #[test]

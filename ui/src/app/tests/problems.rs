@@ -24,7 +24,7 @@ fn keys_in_the_list_apply_to_the_node_of_the_problem() {
     let mut app = app();
     press(&mut app, "6E");
     assert!(page(&mut app).contains("Press r to restart it"));
-    assert_eq!(press(&mut app, "r"), Some(UserCommand::inject(Fault::Restart(2.into()), None).into()));
+    assert_eq!(press(&mut app, "r"), Some(HostCommand::inject(Fault::Restart(2.into()), None)));
 
     let ban = app.ui.snapshot.problems.iter().position(|problem| problem.text.contains("banned by n3")).unwrap();
     assert!(app.ui.snapshot.problems[ban].keys.starts_with("Press 3 "));

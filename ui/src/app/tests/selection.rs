@@ -5,7 +5,7 @@ use rumormill_scenario::preset::Fault;
 use rumormill_scenario::state::model::{Absence, AbsentPeer};
 use rumormill_scenario::state::model::{FaultKind, Problem, ProblemKind, Subject};
 
-fn act(app: &mut App, action: Action) -> Option<RunCommand> {
+fn act(app: &mut App, action: Action) -> Option<HostCommand> {
     page(app);
     super::act(app, action)
 }
@@ -32,8 +32,8 @@ fn problem_node(app: &App, position: usize) -> u32 {
     }
 }
 
-fn disconnect(node: u32, peer: &rumormill_scenario::state::model::Peer) -> Option<RunCommand> {
-    Some(UserCommand::Disconnect { node, id: peer.id.clone(), name: peer.name.clone() }.into())
+fn disconnect(node: u32, peer: &rumormill_scenario::state::model::Peer) -> Option<HostCommand> {
+    Some(HostCommand::Disconnect { node, id: peer.id.clone(), name: peer.name.clone() })
 }
 
 #[test]
@@ -50,7 +50,7 @@ fn keys_apply_to_the_node_of_the_selected_problem() {
         let worse = Problem { kind: ProblemKind::NodeDown, subject: Subject::Node(7), ..snapshot.problems[0].clone() };
         snapshot.problems.insert(0, worse);
     });
-    assert_eq!(act(&mut app, Action::Restart), Some(UserCommand::inject(Fault::Restart(second.into()), None).into()));
+    assert_eq!(act(&mut app, Action::Restart), Some(HostCommand::inject(Fault::Restart(second.into()), None)));
     // With only the topology on the screen, keys apply to nodes.
     act(&mut app, Action::Topology);
     act(&mut app, Action::First);
@@ -68,7 +68,7 @@ fn fault_is_undone_only_if_it_is_highlighted() {
     assert_eq!(act(&mut app, Action::UndoSelected), None);
     assert!(app.notices.message.is_some());
     assert!(highlighted(&mut app).iter().any(|row| row.contains("loss 20%")));
-    assert_eq!(act(&mut app, Action::UndoSelected), Some(UserCommand::Undo(Some(1)).into()));
+    assert_eq!(act(&mut app, Action::UndoSelected), Some(HostCommand::Undo(Some(1))));
 }
 
 #[test]
@@ -83,7 +83,7 @@ fn next_fault_is_selected_when_the_selected_one_ends() {
     act(&mut app, Action::Down);
     update(&mut app, |snapshot| snapshot.faults.retain(|fault| fault.number != 3));
     assert!(highlighted(&mut app).iter().any(|row| row.contains("cut 4")));
-    assert_eq!(act(&mut app, Action::UndoSelected), Some(UserCommand::Undo(Some(4)).into()));
+    assert_eq!(act(&mut app, Action::UndoSelected), Some(HostCommand::Undo(Some(4))));
 }
 
 #[test]

@@ -47,18 +47,18 @@ fn fields() -> Vec<App> {
     fields
 }
 
-fn deliver(app: &mut App, events: Vec<Event>) -> Vec<RunCommand> {
+fn deliver(app: &mut App, events: Vec<Event>) -> Vec<HostCommand> {
     let mut commands = Vec::new();
     for event in events {
         let Event::Gesture(gesture) = event else { panic!("nobody has asked the terminal") };
         for gesture in meaning_of(gesture, app) {
-            commands.extend(app.respond(&gesture));
+            commands.extend(app.command_for(&gesture));
         }
     }
     commands
 }
 
-fn send(app: &mut App, bytes: &str) -> Vec<RunCommand> {
+fn send(app: &mut App, bytes: &str) -> Vec<HostCommand> {
     let mut splitter = Splitter::default();
     splitter.feed(bytes.as_bytes());
     splitter.note_silence(Duration::MAX);
@@ -134,7 +134,7 @@ fn ctrl_c_leaves_a_field_as_esc_does_and_then_quits() {
         assert_eq!(send(&mut interrupted, "q\x03"), []);
         send(&mut escaped, "q\x1b");
         assert_eq!(page(&mut interrupted), page(&mut escaped));
-        assert_eq!(send(&mut interrupted, "\x03"), [UserCommand::Quit.into()]);
+        assert_eq!(send(&mut interrupted, "\x03"), [HostCommand::Quit]);
     }
 }
 
@@ -143,8 +143,8 @@ fn two_ctrl_cs_quit_from_a_command_over_a_text_on_the_stage() {
     let mut app = app();
     press(&mut app, ":");
     show(&mut app, HASHING.clone());
-    assert_eq!(app.respond(&Input::Key(CONTROL_C).into()), None);
-    assert_eq!(app.respond(&Input::Key(CONTROL_C).into()), Some(UserCommand::Quit.into()));
+    assert_eq!(app.command_for(&Input::Key(CONTROL_C).into()), None);
+    assert_eq!(app.command_for(&Input::Key(CONTROL_C).into()), Some(HostCommand::Quit));
 }
 
 #[test]
@@ -159,7 +159,7 @@ fn editing_keys_stay_in_a_number_and_others_follow_esc() {
 
 #[test]
 fn pasted_command_may_have_its_colon() {
-    let kill = UserCommand::inject(Fault::Kill(3.into()), Some(Duration::from_secs(9)));
+    let kill = HostCommand::inject(Fault::Kill(3.into()), Some(Duration::from_secs(9)));
     for input in [":\x1b[200~:kill n3 9s\n\x1b[201~\r", "::kill n3 9s\r"] {
         assert_eq!(send(&mut app(), input), [kill.clone().into()]);
     }

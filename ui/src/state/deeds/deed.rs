@@ -7,7 +7,7 @@ use rumormill_scenario::preset::Fault;
 use rumormill_scenario::state::describe_status;
 use rumormill_scenario::state::diagnosis::{Assessment, Condition};
 use rumormill_scenario::state::model::{
-    FaultKind, FaultLine, LinkEnd, Misconduct, Node, Relay, RelayKind, RunCommand, Snapshot, SyncPhase, UserCommand,
+    FaultKind, FaultLine, HostCommand, LinkEnd, Misconduct, Node, Relay, RelayKind, Snapshot, SyncPhase,
 };
 use rumormill_scenario::values::format;
 use std::sync::Arc;
@@ -48,18 +48,18 @@ enum Kind {
 
 impl Deed {
     /// `None` if the run's answer says all there is.
-    pub(super) fn of(command: &RunCommand, snapshot: &Snapshot) -> Option<Self> {
+    pub(super) fn of(command: &HostCommand, snapshot: &Snapshot) -> Option<Self> {
         let kind = match *command {
-            RunCommand::User(UserCommand::Publish(node)) => Kind::Sent(node, RelayKind::Message),
-            RunCommand::User(UserCommand::Pay { node, .. }) => Kind::Sent(node, RelayKind::Transaction),
-            RunCommand::User(UserCommand::Mine { node, blocks: 1 }) => Kind::Sent(node, RelayKind::Block),
-            RunCommand::User(UserCommand::Inject(ref fault)) => Kind::of_fault(&fault.kind, snapshot)?,
-            RunCommand::Misbehave { node, how, .. } if snapshot.node(node)?.adversary.is_none() => {
+            HostCommand::Publish(node) => Kind::Sent(node, RelayKind::Message),
+            HostCommand::Pay { node, .. } => Kind::Sent(node, RelayKind::Transaction),
+            HostCommand::Mine { node, blocks: 1 } => Kind::Sent(node, RelayKind::Block),
+            HostCommand::Inject(ref fault) => Kind::of_fault(&fault.kind, snapshot)?,
+            HostCommand::Misbehave { node, how, .. } if snapshot.node(node)?.adversary.is_none() => {
                 Kind::Misconduct { node, how, ended_at: None }
             }
-            RunCommand::DoubleSpend { attacker, attempt, .. } => Kind::DoubleSpend(Race::new(attacker, attempt, snapshot)?),
-            RunCommand::AddSlowly { .. } => Kind::Newcomer(snapshot.next_index()),
-            RunCommand::Mining { node, .. } => Kind::Speed(speeds(snapshot), node),
+            HostCommand::DoubleSpend { attacker, attempt, .. } => Kind::DoubleSpend(Race::new(attacker, attempt, snapshot)?),
+            HostCommand::Add { node, .. } => Kind::Newcomer(node.unwrap_or(snapshot.next_index())),
+            HostCommand::Mining { node, .. } => Kind::Speed(speeds(snapshot), node),
             _ => return None,
         };
         Some(Self { since: snapshot.clock.elapsed, kind })

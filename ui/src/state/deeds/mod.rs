@@ -13,7 +13,7 @@ pub(crate) use progress::{Progress, Tone};
 
 use deed::Deed;
 use rumormill_scenario::state::diagnosis::Assessment;
-use rumormill_scenario::state::model::{ClockMode, Relay, RunCommand, Snapshot, UserCommand};
+use rumormill_scenario::state::model::{ClockMode, HostCommand, Relay, Snapshot};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -42,10 +42,10 @@ enum Since {
 }
 
 impl Since {
-    const fn of(command: &RunCommand) -> Self {
-        use UserCommand::{ClearFaults, Resume, Undo};
+    const fn of(command: &HostCommand) -> Self {
+        use HostCommand::{ClearFaults, Resume, Undo};
         match command {
-            RunCommand::UndoLatest | RunCommand::Behave(_) | RunCommand::User(Undo(_) | ClearFaults | Resume(_)) => Self::Undo,
+            HostCommand::UndoLatest(None) | HostCommand::Behave(_) | Undo(_) | ClearFaults | Resume(_) => Self::Undo,
             _ => Self::SomethingElse,
         }
     }
@@ -72,7 +72,7 @@ pub(crate) struct Deeds {
 
 impl Deeds {
     /// The user has sent a command while looking at this snapshot.
-    pub(crate) fn begin(&mut self, command: &RunCommand, snapshot: &Snapshot) {
+    pub(crate) fn begin(&mut self, command: &HostCommand, snapshot: &Snapshot) {
         if command.changes_network() {
             self.has_acted = true;
             self.age_of_news = None;

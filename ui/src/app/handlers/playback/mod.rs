@@ -22,7 +22,7 @@ use crate::state::pacing::{Approach, Pacing};
 use crate::state::spread::Spread;
 use moments::Moments;
 use requests::Requests;
-use rumormill_scenario::state::model::{ClockMode, RunSnapshot, Snapshot, UserCommand};
+use rumormill_scenario::state::model::{ClockMode, HostCommand, RunSnapshot, Snapshot};
 use slides::{Autoplay, Slides};
 use std::time::Duration;
 
@@ -114,9 +114,9 @@ impl Playback {
             Action::Pause => {
                 // The run then forgets that the next slide was asked for.
                 self.leaving = None;
-                Outcome::Send(UserCommand::TogglePause)
+                Outcome::Send(HostCommand::TogglePause)
             }
-            Action::Step => Outcome::Send(UserCommand::Step),
+            Action::Step => Outcome::Send(HostCommand::Step),
             Action::Faster => send_or(self.requests.change_speed(shown, true), "there is no higher speed"),
             Action::Slower => send_or(self.requests.change_speed(shown, false), "there is no lower speed; P pauses"),
 
@@ -163,7 +163,7 @@ impl Playback {
         if shown.controls.pause {
             let is_second_press = self.leaving.is_some() && shown.clock.mode == ClockMode::Live;
             self.leaving = Some((shown.slide, if is_second_press { Approach::Skipping } else { Approach::Playing }));
-            Outcome::Send(UserCommand::Slide(shown.slide.saturating_add(1)))
+            Outcome::Send(HostCommand::Slide(shown.slide.saturating_add(1)))
         } else if is_at_answer(shown) {
             Outcome::rejected("this is the last step")
         } else {
@@ -174,7 +174,7 @@ impl Playback {
     fn previous_slide(&mut self, ui: &mut UiState) -> Outcome {
         let position = slides::position(&ui.snapshot);
         if ui.snapshot.recording.is_some() && position > 1 {
-            return Outcome::Send(UserCommand::Slide(position - 1));
+            return Outcome::Send(HostCommand::Slide(position - 1));
         }
 
         match self.slides.back() {
@@ -254,7 +254,7 @@ impl Playback {
     }
 }
 
-fn send_or(command: Option<UserCommand>, reason: &str) -> Outcome {
+fn send_or(command: Option<HostCommand>, reason: &str) -> Outcome {
     command.map_or_else(|| Outcome::rejected(reason), Outcome::Send)
 }
 

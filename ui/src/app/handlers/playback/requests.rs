@@ -1,6 +1,6 @@
 //! The commands for another speed, or another position in a replay.
 
-use rumormill_scenario::state::model::{Clock, Recording, Snapshot, UserCommand};
+use rumormill_scenario::state::model::{Clock, HostCommand, Recording, Snapshot};
 use std::time::Duration;
 
 /// Speeds that `+` and `-` step through, in percent of real time.
@@ -44,37 +44,37 @@ impl Requests {
     }
 
     /// Returns `None` at the lowest and the highest speed.
-    pub(super) fn change_speed(&mut self, snapshot: &Snapshot, up: bool) -> Option<UserCommand> {
+    pub(super) fn change_speed(&mut self, snapshot: &Snapshot, up: bool) -> Option<HostCommand> {
         let now = self.speed.get().unwrap_or(snapshot.clock.speed_percent);
         let next = if up { SPEEDS.iter().find(|speed| **speed > now) } else { SPEEDS.iter().rev().find(|speed| **speed < now) };
         let next = *next?;
         self.speed.set(next);
-        Some(UserCommand::Speed(next))
+        Some(HostCommand::Speed(next))
     }
 
     fn position(&self, snapshot: &Snapshot) -> Duration {
         self.position.get().unwrap_or(snapshot.clock.position())
     }
 
-    fn seek_to(&mut self, to: Duration) -> UserCommand {
+    fn seek_to(&mut self, to: Duration) -> HostCommand {
         self.position.set(to);
-        UserCommand::Seek(to)
+        HostCommand::Seek(to)
     }
 
     /// Seeks a few seconds, within the recording.
-    pub(super) fn seek(&mut self, snapshot: &Snapshot, forward: bool) -> Option<UserCommand> {
+    pub(super) fn seek(&mut self, snapshot: &Snapshot, forward: bool) -> Option<HostCommand> {
         let recording = snapshot.recording.as_ref()?;
         let now = self.position(snapshot);
         Some(self.seek_to(if forward { now.saturating_add(SEEK).min(recording.length) } else { now.saturating_sub(SEEK) }))
     }
 
     /// Seeks to the start or the end.
-    pub(super) fn seek_to_end(&mut self, recording: &Recording, last: bool) -> UserCommand {
+    pub(super) fn seek_to_end(&mut self, recording: &Recording, last: bool) -> HostCommand {
         self.seek_to(if last { recording.length } else { Duration::ZERO })
     }
 
     /// Seeks to the next or the previous mark, if there is one.
-    pub(super) fn seek_mark(&mut self, snapshot: &Snapshot, next: bool) -> Option<UserCommand> {
+    pub(super) fn seek_mark(&mut self, snapshot: &Snapshot, next: bool) -> Option<HostCommand> {
         let marks = &snapshot.recording.as_ref()?.marks;
         let now = self.position(snapshot);
         let (at, _) = if next {
@@ -91,26 +91,26 @@ mod tests {
     use super::*;
     use rumormill_scenario::testing::snapshots;
 
-    fn seek(seconds: u64) -> Option<UserCommand> {
-        Some(UserCommand::Seek(Duration::from_secs(seconds)))
+    fn seek(seconds: u64) -> Option<HostCommand> {
+        Some(HostCommand::Seek(Duration::from_secs(seconds)))
     }
 
     #[test]
     fn speed_steps_up_and_down() {
         let mut snapshot = snapshots::snapshot(snapshots::TICK);
         let mut requests = Requests::default();
-        assert_eq!(requests.change_speed(&snapshot, true), Some(UserCommand::Speed(200)));
-        assert_eq!(requests.change_speed(&snapshot, true), Some(UserCommand::Speed(500)), "no snapshot shows the first step yet");
+        assert_eq!(requests.change_speed(&snapshot, true), Some(HostCommand::Speed(200)));
+        assert_eq!(requests.change_speed(&snapshot, true), Some(HostCommand::Speed(500)), "no snapshot shows the first step yet");
         snapshot.clock.speed_percent = 100;
         (0..REQUEST_SNAPSHOTS).for_each(|_| requests.snapshot_received());
-        assert_eq!(requests.change_speed(&snapshot, false), Some(UserCommand::Speed(50)), "the run did not adopt the speed");
+        assert_eq!(requests.change_speed(&snapshot, false), Some(HostCommand::Speed(50)), "the run did not adopt the speed");
         let mut requests = Requests::default();
         let all: Vec<_> = std::iter::from_fn(|| requests.change_speed(&snapshot, true)).collect();
-        assert_eq!(all.last(), Some(&UserCommand::Speed(Clock::FULL_SPEED)));
+        assert_eq!(all.last(), Some(&HostCommand::Speed(Clock::FULL_SPEED)));
         let all: Vec<_> = std::iter::from_fn(|| requests.change_speed(&snapshot, false)).collect();
-        assert_eq!(all.last(), Some(&UserCommand::Speed(10)));
+        assert_eq!(all.last(), Some(&HostCommand::Speed(10)));
         snapshot.clock.speed_percent = 130;
-        assert_eq!(Requests::default().change_speed(&snapshot, true), Some(UserCommand::Speed(200)));
+        assert_eq!(Requests::default().change_speed(&snapshot, true), Some(HostCommand::Speed(200)));
     }
 
     #[test]

@@ -1,5 +1,8 @@
 //! The paths and names of earlier releases, so that programs that use them still compile.
 
+pub(crate) mod commands;
+pub(crate) mod hosts;
+
 #[deprecated(since = "0.1.1", note = "use `NodeAction`")]
 pub use crate::run::NodeAction as NodeControl;
 #[deprecated(since = "0.1.1", note = "use `RunListener`")]

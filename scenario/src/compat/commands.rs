@@ -1,0 +1,277 @@
+//! The released types of commands, and their conversion to and from the [`HostCommand`] that the rest of the code uses.
+
+use crate::preset::{DoubleSpend, Fault, TimedFault};
+use crate::state::model::{ClassTopology, HostCommand, Misconduct, Transfer};
+use crate::values::Selection;
+use std::time::Duration;
+
+/// A command from the user, by the dashboard or RPC.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum UserCommand {
+    Quit,
+    /// Inject a fault, which ends after its duration or when it is undone.
+    Inject(TimedFault),
+    /// End the pause of a node.
+    Resume(u32),
+    /// Undo the fault with this number, or the last one.
+    Undo(Option<u32>),
+    ClearFaults,
+    /// Pause or resume the run.
+    TogglePause,
+    /// Process a single event of a paused run.
+    Step,
+    /// Percent of real time, or [`Clock::FULL_SPEED`](crate::state::model::Clock::FULL_SPEED).
+    Speed(u32),
+    /// Go to a moment of the recording.
+    Seek(Duration),
+    /// Save the manual faults as a preset.
+    SavePreset,
+    /// Save the chains of all nodes. The answer is the number of the snapshot.
+    SaveChains,
+    /// Restart all nodes with the chains of this snapshot, or the last one.
+    RestoreChains(Option<usize>),
+    /// Link the members of a class in another way.
+    Topology(ClassTopology),
+    /// Publish a test message from a node.
+    Publish(u32),
+    /// Start or stop small payments from a single node to its peers.
+    ToggleTraffic,
+    /// Pay from the account of a node.
+    Pay {
+        node: u32,
+        /// The account, 64 hex digits.
+        to: String,
+        /// The name that the user knows it by, or the account.
+        name: String,
+        /// In hundredths of a coin.
+        amount: u64,
+        /// What the miner gets, in hundredths of a coin.
+        fee: u64,
+    },
+    Connect {
+        node: u32,
+        /// As typed: `127.0.0.1:8081`, or the name of a node of the cluster.
+        address: String,
+    },
+    Disconnect {
+        node: u32,
+        /// The peer's id, 64 hex digits.
+        id: String,
+        /// The name that the user knows it by.
+        name: String,
+    },
+    Ban {
+        node: u32,
+        /// The peer's id, 64 hex digits.
+        id: String,
+        /// The name that the user knows it by.
+        name: String,
+        /// `None`: the default, which rises with each ban of the peer.
+        duration: Option<Duration>,
+    },
+    Unban {
+        node: u32,
+        /// The peer's id, 64 hex digits, or the banned IP address.
+        id: String,
+        /// The name that the user knows it by.
+        name: String,
+    },
+    /// Bump or cancel a waiting payment of a node's account.
+    Replace {
+        node: u32,
+        /// What takes its place, with the same nonce and a higher fee.
+        transfer: Transfer,
+    },
+    /// Remove an address from a node's address book.
+    Forget {
+        node: u32,
+        /// As typed: `127.0.0.1:8081`, a host name with a port, or the name of a node of the cluster.
+        address: String,
+    },
+    /// Mine blocks at once, whether the node mines or not.
+    Mine {
+        node: u32,
+        blocks: u32,
+    },
+    /// Remove a watched node that doesn't run from the dashboard, until it starts again.
+    Dismiss(u32),
+    /// Show the messages between a node and the peer with this id or address, in place of any others; `None` when the user has left.
+    Listen(Option<(u32, String)>),
+    /// Go to the [slide](crate::state::model::Snapshot::slide) with this number, and pause there. A live run can only go to its next one. Asking for
+    /// that again while it is on its way skips the wait.
+    Slide(u32),
+}
+
+impl UserCommand {
+    pub fn inject(kind: Fault, duration: Option<Duration>) -> Self {
+        Self::Inject(TimedFault { kind, duration })
+    }
+
+    /// How long a fault or a ban lasts; `None` for other commands.
+    pub fn duration_mut(&mut self) -> Option<&mut Option<Duration>> {
+        match self {
+            Self::Inject(fault) if fault.kind.is_edit() => None,
+            Self::Inject(TimedFault { duration, .. }) | Self::Ban { duration, .. } => Some(duration),
+            _ => None,
+        }
+    }
+}
+
+/// A command from the user, by the dashboard or RPC.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum RunCommand {
+    User(UserCommand),
+    /// Have a node of a cluster break the rules for a while. It is listed and undone like a fault.
+    Misbehave {
+        node: u32,
+        how: Misconduct,
+        duration: Duration,
+    },
+    /// End that early, or the node's double spend.
+    Behave(u32),
+    /// Attempt a double spend with hash power that is only lent for it. It is listed and undone like a fault.
+    DoubleSpend {
+        attacker: u32,
+        attempt: DoubleSpend,
+        /// In parts per million.
+        share: u32,
+    },
+    /// Add a node whose links are slow until it has caught up, so that its download can be watched.
+    AddSlowly {
+        to: Selection,
+        /// Bytes per second that each of those nodes can send it.
+        bandwidth: u64,
+    },
+    /// Stop or start the mining of a node, or else of all.
+    Mining {
+        node: Option<u32>,
+        is_on: bool,
+    },
+    /// Take back the user's latest change, whether it is a fault or not. It passes over those that can't be undone.
+    UndoLatest,
+    /// [`UserCommand::SavePreset`] under a name.
+    SaveAs(String),
+}
+
+impl From<UserCommand> for RunCommand {
+    fn from(command: UserCommand) -> Self {
+        Self::User(command)
+    }
+}
+
+impl RunCommand {
+    /// For a run that only takes the commands of earlier releases.
+    pub fn into_user(self) -> Option<UserCommand> {
+        if let Self::User(command) = self { Some(command) } else { None }
+    }
+
+    /// Whether it changes what the nodes do, and not only how the run is shown or saved.
+    pub fn changes_network(&self) -> bool {
+        HostCommand::from(self.clone()).changes_network()
+    }
+}
+
+impl From<UserCommand> for HostCommand {
+    fn from(command: UserCommand) -> Self {
+        match command {
+            UserCommand::Inject(fault) => Self::inject(fault.kind, fault.duration),
+            UserCommand::SavePreset => Self::SavePreset(None),
+
+            UserCommand::Quit => Self::Quit,
+            UserCommand::Resume(node) => Self::Resume(node),
+            UserCommand::Undo(number) => Self::Undo(number),
+            UserCommand::ClearFaults => Self::ClearFaults,
+            UserCommand::TogglePause => Self::TogglePause,
+            UserCommand::Step => Self::Step,
+            UserCommand::Speed(percent) => Self::Speed(percent),
+            UserCommand::Seek(moment) => Self::Seek(moment),
+            UserCommand::SaveChains => Self::SaveChains,
+            UserCommand::RestoreChains(number) => Self::RestoreChains(number),
+            UserCommand::Topology(topology) => Self::Topology(topology),
+            UserCommand::Publish(node) => Self::Publish(node),
+            UserCommand::ToggleTraffic => Self::ToggleTraffic,
+            UserCommand::Pay { node, to, name, amount, fee } => Self::Pay { node, to, name, amount, fee },
+            UserCommand::Connect { node, address } => Self::Connect { node, address },
+            UserCommand::Disconnect { node, id, name } => Self::Disconnect { node, id, name },
+            UserCommand::Ban { node, id, name, duration } => Self::Ban { node, id, name, duration },
+            UserCommand::Unban { node, id, name } => Self::Unban { node, id, name },
+            UserCommand::Replace { node, transfer } => Self::Replace { node, transfer },
+            UserCommand::Forget { node, address } => Self::Forget { node, address },
+            UserCommand::Mine { node, blocks } => Self::Mine { node, blocks },
+            UserCommand::Dismiss(node) => Self::Dismiss(node),
+            UserCommand::Listen(link) => Self::Listen(link),
+            UserCommand::Slide(slide) => Self::Slide(slide),
+        }
+    }
+}
+
+impl From<RunCommand> for HostCommand {
+    fn from(command: RunCommand) -> Self {
+        match command {
+            RunCommand::User(command) => command.into(),
+            RunCommand::Misbehave { node, how, duration } => Self::Misbehave { node, how, duration },
+            RunCommand::Behave(node) => Self::Behave(node),
+            RunCommand::DoubleSpend { attacker, attempt, share } => Self::DoubleSpend { attacker, attempt, share: Some(share) },
+            RunCommand::AddSlowly { to, bandwidth } => Self::Add { node: None, to, bandwidth: Some(bandwidth) },
+            RunCommand::Mining { node, is_on } => Self::Mining { node, is_on, rate: None },
+            RunCommand::UndoLatest => Self::UndoLatest(None),
+            RunCommand::SaveAs(name) => Self::SavePreset(Some(name)),
+        }
+    }
+}
+
+impl HostCommand {
+    /// The nearest [`RunCommand`], if there is one. `next_node` is the index that an added node would get.
+    pub fn into_run_command(self, next_node: u32) -> Option<RunCommand> {
+        Some(match self {
+            Self::Misbehave { node, how, duration } => RunCommand::Misbehave { node, how, duration },
+            Self::Behave(node) => RunCommand::Behave(node),
+            Self::DoubleSpend { attacker, attempt, share: Some(share) } => RunCommand::DoubleSpend { attacker, attempt, share },
+            Self::Add { to, bandwidth: Some(bandwidth), .. } => RunCommand::AddSlowly { to, bandwidth },
+            Self::Mining { node, is_on, .. } => RunCommand::Mining { node, is_on },
+            Self::UndoLatest(_) => RunCommand::UndoLatest,
+            Self::SavePreset(Some(name)) => RunCommand::SaveAs(name),
+            command => RunCommand::User(command.into_user_command(next_node)?),
+        })
+    }
+
+    /// The nearest [`UserCommand`], if there is one. It lends no hash power and slows no newcomer, and undoes only faults.
+    pub fn into_user_command(self, next_node: u32) -> Option<UserCommand> {
+        Some(match self {
+            Self::DoubleSpend { attacker, attempt, share: None } => {
+                UserCommand::inject(Fault::DoubleSpend { attacker, attempt }, None)
+            }
+            Self::Add { node, to, .. } => UserCommand::inject(Fault::Add { node: node.unwrap_or(next_node), to }, None),
+            Self::UndoLatest(_) => UserCommand::Undo(None),
+            Self::SavePreset(None) => UserCommand::SavePreset,
+
+            Self::Inject(fault) => UserCommand::Inject(fault),
+            Self::Quit => UserCommand::Quit,
+            Self::Resume(node) => UserCommand::Resume(node),
+            Self::Undo(number) => UserCommand::Undo(number),
+            Self::ClearFaults => UserCommand::ClearFaults,
+            Self::TogglePause => UserCommand::TogglePause,
+            Self::Step => UserCommand::Step,
+            Self::Speed(percent) => UserCommand::Speed(percent),
+            Self::Seek(moment) => UserCommand::Seek(moment),
+            Self::SaveChains => UserCommand::SaveChains,
+            Self::RestoreChains(number) => UserCommand::RestoreChains(number),
+            Self::Topology(topology) => UserCommand::Topology(topology),
+            Self::Publish(node) => UserCommand::Publish(node),
+            Self::ToggleTraffic => UserCommand::ToggleTraffic,
+            Self::Pay { node, to, name, amount, fee } => UserCommand::Pay { node, to, name, amount, fee },
+            Self::Connect { node, address } => UserCommand::Connect { node, address },
+            Self::Disconnect { node, id, name } => UserCommand::Disconnect { node, id, name },
+            Self::Ban { node, id, name, duration } => UserCommand::Ban { node, id, name, duration },
+            Self::Unban { node, id, name } => UserCommand::Unban { node, id, name },
+            Self::Replace { node, transfer } => UserCommand::Replace { node, transfer },
+            Self::Forget { node, address } => UserCommand::Forget { node, address },
+            Self::Mine { node, blocks } => UserCommand::Mine { node, blocks },
+            Self::Dismiss(node) => UserCommand::Dismiss(node),
+            Self::Listen(link) => UserCommand::Listen(link),
+            Self::Slide(slide) => UserCommand::Slide(slide),
+            _ => return None,
+        })
+    }
+}

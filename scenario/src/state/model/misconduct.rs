@@ -1,0 +1,28 @@
+//! The ways in which the user can make a node break the rules.
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use strum::{EnumString, IntoStaticStr, VariantArray};
+
+/// How an honest node can be made to misbehave.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema, EnumString, IntoStaticStr, VariantArray)]
+#[serde(rename_all = "kebab-case")]
+#[strum(serialize_all = "kebab-case", const_into_str)]
+#[schemars(inline)]
+#[non_exhaustive]
+pub enum Misconduct {
+    Spam,
+    InvalidBlocks,
+    ForgedPayments,
+}
+
+impl Misconduct {
+    /// What a node does, to follow its name.
+    pub const fn action(self) -> &'static str {
+        match self {
+            Self::Spam => "spams its peers",
+            Self::InvalidBlocks => "sends invalid blocks",
+            Self::ForgedPayments => "forges payments",
+        }
+    }
+}
