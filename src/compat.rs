@@ -169,12 +169,15 @@ pub(crate) mod moved_from_compare {
 
 mod commands {
     use rumormill_scenario::class::Aggregator;
-    use rumormill_scenario::state::model::{Snapshot, UserCommand};
+    use rumormill_scenario::state::model::{Refusal, Snapshot, UserCommand, answer_text};
 
     impl crate::watch::NodeCommands {
         /// Carries out a command of the dashboard on the node that it is about. Returns a message for the user.
         pub async fn run(&self, command: &UserCommand, aggregator: &Aggregator, snapshot: &Snapshot) -> Option<String> {
-            self.perform(&command.clone().into(), aggregator, snapshot).await
+            match self.perform(&command.clone().into(), aggregator, snapshot).await {
+                Err(Refusal::Unsupported(_)) => None,
+                answer => Some(answer_text(&answer)),
+            }
         }
     }
 }

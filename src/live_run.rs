@@ -3,7 +3,7 @@
 use rumormill_node::proto::{EventSink, NodeEvent, Time};
 use rumormill_node::util::lock;
 use rumormill_scenario::measure::{LoadMeter, SpeedMeter};
-use rumormill_scenario::state::model::{Abilities, LogLevel, RunSnapshot, Snapshot};
+use rumormill_scenario::state::model::{Abilities, HostReport, LogLevel, RunSnapshot, Snapshot};
 use rumormill_scenario::state::{EventFold, EventQueue, Incident, Record, RunEvent, RunInfo};
 use rumormill_scenario::{clock_lead, system_time};
 use serde_json::value::RawValue;
@@ -169,6 +169,13 @@ impl LiveRun {
     /// Adds a change that no event reports.
     pub fn control(&self, at: Time, control: RunEvent) {
         self.queue.control(at, control);
+    }
+
+    /// Tells the dashboard something, after all that has happened so far.
+    pub(crate) fn report(&self, report: HostReport) {
+        if self.drawn.get().is_some() {
+            self.process().fold.state.report(report);
+        }
     }
 
     /// Adds a warning to the log lines.

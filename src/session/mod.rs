@@ -21,6 +21,7 @@ mod journal;
 pub(crate) mod lesson;
 pub mod log;
 pub(crate) mod node;
+pub(crate) mod own_node;
 mod plan;
 mod printing;
 mod recording;
@@ -43,7 +44,7 @@ use printing::Printing;
 use recording::Recording;
 use rumormill_node::proto::{EventSink, Time};
 use rumormill_node::util::lock;
-use rumormill_scenario::state::model::{Abilities, HostCommand, LogLevel, Snapshot};
+use rumormill_scenario::state::model::{Abilities, Answer, HostCommand, HostReport, LogLevel, Snapshot, answer_text};
 use rumormill_scenario::state::{EventQueue, Format, RunEvent, RunInfo, affects_lines};
 use std::sync::atomic::AtomicBool;
 use std::sync::mpsc::{Receiver, channel};
@@ -94,6 +95,18 @@ impl Outputs {
             lines.control(at, control.clone());
         }
         self.state.iter().for_each(|state| state.control(at, control.clone()));
+    }
+
+    /// Answers a command of the dashboard. Everyone else gets only the words.
+    pub(crate) fn answer(&self, answer: Answer) {
+        self.control(RunEvent::Notice { text: answer_text(&answer) });
+        self.report(HostReport::Answer(answer));
+    }
+
+    pub(crate) fn report(&self, report: HostReport) {
+        if let Some(state) = &self.state {
+            state.report(report);
+        }
     }
 
     /// Blocks until all have processed so much that virtual time does not get ahead of them.

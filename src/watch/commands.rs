@@ -1,10 +1,12 @@
 //! Carries out the commands of the dashboard through the RPC servers of the watched nodes.
 
 use crate::rpc::client::{CallError, Client};
+use rumormill_node::chain::Hash256;
+use rumormill_node::proto::Mining;
 use rumormill_node::small_map::SmallMap;
 use rumormill_scenario::NodeCommand;
 use rumormill_scenario::class::{Aggregator, SourceName};
-use rumormill_scenario::state::model::{HostCommand, Node, Snapshot};
+use rumormill_scenario::state::model::{Answer, Began, HostCommand, Node, Receipt, Refusal, RelayKind, Sent, Snapshot};
 use rumormill_scenario::values::format::plural;
 use std::sync::Arc;
 use tokio::sync::Mutex;
@@ -27,37 +29,33 @@ impl NodeCommands {
         self.clients.lock().await.get(node).cloned().flatten()
     }
 
-    /// Carries out a command of the dashboard on the node that it is about. Returns a message for the user.
-    pub(crate) async fn perform(&self, command: &HostCommand, aggregator: &Aggregator, snapshot: &Snapshot) -> Option<String> {
-        let node = target(command)?;
-        let shown = snapshot.networks().find_map(|network| network.node(node));
-        let client = match self.client_of(node, shown, aggregator).await {
-            Ok(client) => client,
-            Err(reason) => return Some(reason),
-        };
+    /// Carries out a command of the dashboard on the node that it is about.
+    pub(crate) async fn perform(&self, command: &HostCommand, aggregator: &Aggregator, snapshot: &Snapshot) -> Answer {
+        if let HostCommand::Mining { node, is_on, .. } = *command {
+            return self.set_mining(node, is_on, aggregator, snapshot).await;
+        }
 
+        let node = target(command).ok_or(Refusal::NEEDS_CLUSTER)?;
+        let shown = snapshot.networks().find_map(|network| network.node(node));
+        let client = self.client_of(node, shown, aggregator).await?;
         let name = shown.map_or("", |node| &node.name);
-        Some(match send(&client, command).await? {
-            Ok(()) if let HostCommand::Mine { blocks, .. } = command => {
-                format!("{name} has mined {}", plural((*blocks).into(), "block", "blocks"))
-            }
-            Ok(()) => match NodeCommand::of(command, |_| None) {
-                Some(Ok(command)) => format!("{name} {}", command.description),
-                _ => format!("{name}: done"),
-            },
-            Err(error) => format!("{name}: {error}"),
-        })
+        let id = send(&client, command).await.map_err(|error| format!("{name}: {error}"))?;
+
+        if let HostCommand::Mine { blocks, .. } = *command {
+            let began = id.map_or(Began::Nothing, |id| Began::Sent(Sent::Known { kind: RelayKind::Block, id }));
+            return Ok(Receipt { text: format!("{name} has mined {}", plural(blocks.into(), "block", "blocks")), began });
+        }
+        match NodeCommand::of(command, |_| None) {
+            Some(Ok(translated)) => translated.answer(name, Ok(id)),
+            // Only the node can resolve the name of a host.
+            _ => Ok(Receipt::plain(format!("{name}: done"))),
+        }
     }
 
-    /// Stops or starts the mining of a node, or else of all that run. Returns a message for the user.
-    pub(super) async fn set_mining(
-        &self,
-        only: Option<u32>,
-        is_on: bool,
-        aggregator: &Aggregator,
-        snapshot: &Snapshot,
-    ) -> String {
+    /// Stops or starts the mining of a node, or else of all that run.
+    async fn set_mining(&self, only: Option<u32>, is_on: bool, aggregator: &Aggregator, snapshot: &Snapshot) -> Answer {
         let mut changed = Vec::new();
+        let mut rates = Vec::new();
         let mut failure = None;
         for node in snapshot.networks().flat_map(|network| &network.nodes) {
             let is_meant = only.map_or(node.is_running(), |only| only == node.index);
@@ -65,30 +63,37 @@ impl NodeCommands {
                 continue;
             }
             match self.set_mining_of(node, is_on, aggregator).await {
-                Ok(()) => changed.push(node.name.as_str()),
+                Ok(rate) => {
+                    changed.push(node.name.as_str());
+                    rates.push((node.index, rate));
+                }
                 Err(reason) => failure = Some(format!("{}: {reason}", node.name)),
             }
         }
 
         let verb = if is_on { "started" } else { "stopped" };
         let done = match changed[..] {
-            [] => return failure.unwrap_or_else(|| format!("mining is {verb} already")),
+            [] => return Err(failure.map_or(Refusal::Needless(format!("mining is {verb} already")), Refusal::Impossible)),
             [name] => format!("{name} has {verb} mining"),
             _ => format!("{} nodes have {verb} mining", changed.len()),
         };
-        failure.map_or_else(|| done.clone(), |failure| format!("{done}, but not {failure}"))
+        Ok(match failure {
+            Some(failure) => Receipt::plain(format!("{done}, but not {failure}")),
+            None => Receipt { text: done, began: Began::Mining(rates) },
+        })
     }
 
-    async fn set_mining_of(&self, node: &Node, is_on: bool, aggregator: &Aggregator) -> Result<(), String> {
+    /// Returns the node's new hashes per second.
+    async fn set_mining_of(&self, node: &Node, is_on: bool, aggregator: &Aggregator) -> Result<u64, String> {
         let client = self.client_of(node.index, Some(node), aggregator).await?;
         let result = if is_on {
             let speed = self.speeds_before_stop.lock().await.get(&node.index).copied();
-            client.mining_start(speed).await
+            client.mining_start(speed).await.map(|()| speed.unwrap_or(Mining::DEFAULT_TRIES))
         } else {
             if let Some(mining) = node.mining {
                 self.speeds_before_stop.lock().await.insert(node.index, mining.tries_per_second);
             }
-            client.mining_stop().await
+            client.mining_stop().await.map(|()| 0)
         };
         result.map_err(|error| error.to_string())
     }
@@ -111,7 +116,7 @@ impl NodeCommands {
 }
 
 /// The node that carries out a command; `None` if it is not one that [`send`] knows.
-fn target(command: &HostCommand) -> Option<u32> {
+pub(super) fn target(command: &HostCommand) -> Option<u32> {
     match command {
         HostCommand::Publish(node)
         | HostCommand::Pay { node, .. }
@@ -126,18 +131,19 @@ fn target(command: &HostCommand) -> Option<u32> {
     }
 }
 
-/// `None` if the command has no method.
-async fn send(client: &Client, command: &HostCommand) -> Option<Result<(), CallError>> {
-    Some(match command {
-        HostCommand::Publish(_) => client.net_publish("test", "message", "test").await,
-        HostCommand::Pay { to, amount, fee, .. } => client.node_pay(to, *amount, *fee).await,
-        HostCommand::Replace { transfer, .. } => client.replace_node_payment(transfer).await.map(drop),
-        HostCommand::Mine { blocks, .. } => client.mining_mine(*blocks).await,
-        HostCommand::Connect { address, .. } => client.net_connect(address).await,
-        HostCommand::Forget { address, .. } => client.net_forget(address).await,
-        HostCommand::Disconnect { id, .. } => client.net_disconnect(id).await,
-        HostCommand::Ban { id, duration, .. } => client.net_ban(id, *duration).await,
-        HostCommand::Unban { id, .. } => client.net_unban(id).await,
-        _ => return None,
-    })
+/// Returns the id of the message, the payment or the last block that the node has created.
+async fn send(client: &Client, command: &HostCommand) -> Result<Option<Hash256>, CallError> {
+    match command {
+        HostCommand::Publish(_) => return client.net_broadcast("test", "message", "test").await,
+        HostCommand::Pay { to, amount, fee, .. } => return client.node_pay(to, *amount, *fee).await.map(Some),
+        HostCommand::Mine { blocks, .. } => return Ok(client.mining_mine(*blocks).await?.pop()),
+        HostCommand::Replace { transfer, .. } => _ = client.replace_node_payment(transfer).await?,
+        HostCommand::Connect { address, .. } => client.net_connect(address).await?,
+        HostCommand::Forget { address, .. } => client.net_forget(address).await?,
+        HostCommand::Disconnect { id, .. } => client.net_disconnect(id).await?,
+        HostCommand::Ban { id, duration, .. } => client.net_ban(id, *duration).await?,
+        HostCommand::Unban { id, .. } => client.net_unban(id).await?,
+        _ => {}
+    }
+    Ok(None)
 }

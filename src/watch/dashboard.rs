@@ -10,7 +10,7 @@ use crate::session::Outputs;
 use crate::session::display::DisplayArguments;
 use rumormill_node::proto::EventSink;
 use rumormill_scenario::class::{Aggregator, SourceName};
-use rumormill_scenario::state::model::{ClassTopology, HostCommand, NodeState, Snapshot};
+use rumormill_scenario::state::model::{Answer, ClassTopology, HostCommand, NodeState, Receipt, Snapshot};
 use rumormill_scenario::state::{ConversationReader, Record, RunEvent};
 use std::path::Path;
 use std::sync::Arc;
@@ -77,20 +77,19 @@ impl RemoteNodes {
         if let HostCommand::Listen(link) = command {
             return self.listen(link, outputs);
         }
+        if command.is_playback() {
+            return;
+        }
 
         let commands = self.commands.clone();
         let aggregator = self.aggregator.clone();
         tokio::spawn(async move {
             let Some(run) = &outputs.state else { return };
             let snapshot = run.snapshot();
-            let text = match command {
+            outputs.answer(match command {
                 HostCommand::Dismiss(node) => dismiss(node, &aggregator, &snapshot, &outputs),
-                HostCommand::Mining { node, is_on, .. } => Some(commands.set_mining(node, is_on, &aggregator, &snapshot).await),
                 command => commands.perform(&command, &aggregator, &snapshot).await,
-            };
-            if let Some(text) = text {
-                outputs.control(RunEvent::Notice { text });
-            }
+            });
         });
     }
 
@@ -106,20 +105,22 @@ impl RemoteNodes {
     }
 }
 
-/// Removes a node that doesn't run from this dashboard and from later ones. Returns a message for the user.
-fn dismiss(index: u32, aggregator: &Aggregator, snapshot: &Snapshot, outputs: &Outputs) -> Option<String> {
-    let node = snapshot.networks().find_map(|network| network.node(index))?;
+/// Removes a node that doesn't run from this dashboard and from later ones.
+fn dismiss(index: u32, aggregator: &Aggregator, snapshot: &Snapshot, outputs: &Outputs) -> Answer {
+    let node = snapshot.networks().find_map(|network| network.node(index));
+    let Some((node, (source, _))) = node.zip(aggregator.find(index)) else {
+        return Err("this node is no longer watched".to_owned().into());
+    };
     if node.state != NodeState::Down {
-        return Some(format!("{} is running: only a node that is down can be dismissed", node.name));
+        return Err(format!("{} is running: only a node that is down can be dismissed", node.name).into());
     }
 
-    let (source, _) = aggregator.find(index)?;
     let stopped = lookup::find(&Query::node(&source.to_string())).stopped();
     outputs.control(RunEvent::Removed { node: index });
-    Some(match stopped.map_or(Ok(()), |node| node.entry.remove()) {
+    Ok(Receipt::plain(match stopped.map_or(Ok(()), |node| node.entry.remove()) {
         Ok(()) => format!("{} is hidden until it starts again; its data stays", node.name),
         Err(error) => format!("{} is hidden, but only on this dashboard: {error}", node.name),
-    })
+    }))
 }
 
 /// Passes a record of a followed node on to the session.

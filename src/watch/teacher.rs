@@ -1,10 +1,11 @@
 //! The session of a teacher, who runs the node that a class joins.
 
+use super::commands::target;
 use super::dashboard::{RemoteNodes, Watch, pass_on};
 use crate::error::CliError;
 use crate::output::{report, write_stderr};
 use crate::page;
-use crate::session::{Outputs, RunClock, Session, SessionPlan, signals, thread_count};
+use crate::session::{Outputs, RunClock, Session, SessionPlan, own_node, signals, thread_count};
 use crate::shutdown::Shutdown;
 use crate::timer;
 use rumormill_node::Node;
@@ -14,7 +15,7 @@ use rumormill_node::proto::{Config, EventSink};
 use rumormill_scenario::class::{Aggregator, Class, ClassReport, Collector, Members};
 use rumormill_scenario::state::model::{Abilities, HostCommand, LogLevel, RunKind};
 use rumormill_scenario::state::{Record, RunEvent, RunInfo, tee};
-use rumormill_scenario::{NodeCommand, system_time};
+use rumormill_scenario::system_time;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr, UdpSocket};
 use std::path::Path;
 use std::pin::pin;
@@ -138,15 +139,12 @@ impl Teacher {
     /// A command is for the class, for the teacher's own node, or for a node that is followed over RPC.
     async fn run(&mut self, command: HostCommand, own_name: &str) {
         if let Some(run) = &self.outputs.state
-            && let Some(Ok(text) | Err(text)) = self.class.perform(&command, &run.snapshot(), system_time())
+            && let Some(answer) = self.class.perform(&command, &run.snapshot(), system_time())
         {
-            self.outputs.control(RunEvent::Notice { text });
             self.update_class().await;
-        } else if let Some(Ok(own)) = NodeCommand::of(&command, |_| None)
-            && own.node == 0
-        {
-            self.node.command(own.command);
-            self.outputs.control(RunEvent::Notice { text: format!("{own_name} {}", own.description) });
+            self.outputs.answer(answer);
+        } else if target(&command) == Some(own_node::INDEX) {
+            self.outputs.answer(own_node::perform(&command, &self.node, own_name).await);
         } else {
             self.remote.send(command, Arc::clone(&self.outputs));
         }

@@ -13,10 +13,13 @@ use rumormill_node::store::MemoryStore;
 use rumormill_node::util::lock;
 use rumormill_node::wire::Message;
 use rumormill_scenario::class::{Feed, Instruction, Missed, NextLine, Reporter, WAITING};
-use rumormill_scenario::state::model::{Abilities, HostCommand, RunSnapshot};
+use rumormill_scenario::state::model::{
+    Abilities, Answer, Began, HostCommand, HostReport, Receipt, Refusal, RunSnapshot, Sent, answer_text,
+};
 use rumormill_scenario::state::{
     ConversationReader, CurrentEvents, EventFold, EventQueue, Record, RunEvent, RunInfo, agent_with_name,
 };
+use rumormill_scenario::values::format::plural;
 use rumormill_scenario::{NodeCommand, system_time};
 use serde_json::value::RawValue;
 use std::collections::VecDeque;
@@ -287,30 +290,41 @@ impl Member {
     }
 
     pub(crate) fn execute(&mut self, command: HostCommand) {
-        match command {
-            HostCommand::Mining { is_on, .. } => {
-                self.simulation.command(OWN, Command::Mine(is_on.then_some(Mining { tries_per_second: Mining::DEFAULT_TRIES })));
-                let text = format!("{} {} mining", self.name, if is_on { "starts" } else { "stops" });
-                self.events.control(system_time(), RunEvent::Notice { text });
+        let answer = match command {
+            HostCommand::Listen(link) => {
+                self.conversation = link.map(|(node, peer)| ConversationReader::new(node, peer));
+                return;
             }
-            command => self.command(&command),
-        }
+            _ if command.is_playback() => return,
+            HostCommand::Mining { is_on, .. } => Ok(self.set_mining(is_on)),
+            HostCommand::Mine { node, blocks } => Ok(self.mine(node, blocks)),
+            command => self.pass_to_node(&command),
+        };
+        self.events.control(system_time(), RunEvent::Notice { text: answer_text(&answer) });
+        self.fold.state.report(HostReport::Answer(answer));
     }
 
-    fn command(&mut self, command: &HostCommand) {
-        if let HostCommand::Listen(link) = command {
-            self.conversation = link.clone().map(|(node, peer)| ConversationReader::new(node, peer));
-            return;
+    fn set_mining(&mut self, is_on: bool) -> Receipt {
+        let tries_per_second = if is_on { Mining::DEFAULT_TRIES } else { 0 };
+        self.simulation.command(OWN, Command::Mine(is_on.then_some(Mining { tries_per_second })));
+
+        let text = format!("{} {} mining", self.name, if is_on { "starts" } else { "stops" });
+        Receipt { text, began: Began::Mining(vec![(OWN as u32, tries_per_second)]) }
+    }
+
+    fn mine(&mut self, node: u32, blocks: u32) -> Receipt {
+        let above = self.simulation.node(OWN).map_or(0, |state| state.ledger().tip().height);
+        for _ in 0..blocks {
+            self.simulation.command(OWN, Command::MineBlock);
         }
 
-        let text = match NodeCommand::of(command, |_| None) {
-            None => return,
-            Some(Ok(NodeCommand { command, description, .. })) => {
-                self.simulation.command(OWN, command);
-                format!("{} {description}", self.name)
-            }
-            Some(Err(error)) => error,
-        };
-        self.events.control(system_time(), RunEvent::Notice { text });
+        let text = format!("{} mines {}", self.name, plural(blocks.into(), "block", "blocks"));
+        Receipt { text, began: Began::Sent(Sent::NextBlock { node, above }) }
+    }
+
+    fn pass_to_node(&mut self, command: &HostCommand) -> Answer {
+        let translated = NodeCommand::of(command, |_| None).ok_or(Refusal::NEEDS_CLUSTER)??;
+        let id = self.simulation.originate(OWN, translated.command.clone());
+        translated.answer(&self.name, id.map_err(|error| error.to_string()))
     }
 }

@@ -3,9 +3,13 @@
 use super::commands::{RunCommand, UserCommand};
 use crate::recording::{Player, RecordingError};
 use crate::run::{CommandRequest, LiveSimulation, NodeCommand};
-use crate::state::model::HostCommand;
+use crate::state::model::{Answer, HostCommand};
 use std::net::SocketAddr;
 use tokio::sync::oneshot;
+
+fn in_words(answer: Answer) -> Result<String, String> {
+    answer.map(|receipt| receipt.text).map_err(|refusal| refusal.to_string())
+}
 
 impl CommandRequest {
     /// The reply says what was done, or why it was not.
@@ -17,7 +21,7 @@ impl CommandRequest {
     pub fn awaited(command: RunCommand) -> (Self, oneshot::Receiver<Result<String, String>>) {
         let (reply, result) = oneshot::channel();
         // The caller may have given up.
-        let request = Self::answering(command.into(), move |answer| drop(reply.send(answer)));
+        let request = Self::answering(command.into(), move |answer| drop(reply.send(in_words(answer))));
         (request, result)
     }
 }
@@ -64,7 +68,7 @@ impl crate::class::Class {
         snapshot: &crate::state::model::Snapshot,
         now: rumormill_node::proto::Time,
     ) -> Option<Result<String, String>> {
-        self.perform(&command.clone().into(), snapshot, now)
+        self.perform(&command.clone().into(), snapshot, now).map(in_words)
     }
 }
 

@@ -5,7 +5,7 @@ use super::failures::Failures;
 use super::judge::Judge;
 use super::listener::RunListener;
 use crate::state::RunEvent;
-use crate::state::model::RunFailure;
+use crate::state::model::{EntryId, HostReport, RunFailure};
 use rumormill_node::proto::Time;
 use std::sync::Arc;
 use std::time::Duration;
@@ -21,11 +21,14 @@ pub(super) struct Audience {
     /// Follows the run on behalf of its report.
     pub failures: Failures,
     last_progress: Instant,
+    /// As they were last published.
+    next_undo: Option<EntryId>,
+    sends_payments: bool,
 }
 
 impl Audience {
     pub(super) fn new(listener: Arc<dyn RunListener>, failures: Failures) -> Self {
-        Self { listener, failures, last_progress: Instant::now() }
+        Self { listener, failures, last_progress: Instant::now(), next_undo: None, sends_payments: false }
     }
 
     /// Whether anybody can see the stage and the expectations, now or in a replay.
@@ -55,6 +58,23 @@ impl Audience {
         if self.last_progress.elapsed() >= PROGRESS_INTERVAL {
             self.last_progress = Instant::now();
             self.listener.progress(&judge.outcome_so_far(cluster), judge.planned_end());
+        }
+    }
+
+    /// Publishes what follows from the changes in force, which the list of faults doesn't show.
+    pub(super) fn publish_changes(&mut self, cluster: &Cluster<'_>) {
+        if !self.listener.follows_faults() {
+            return;
+        }
+
+        let faults = &cluster.faults;
+        if self.sends_payments != faults.sends_payments() {
+            self.sends_payments = faults.sends_payments();
+            self.publish(cluster.now(), RunEvent::SamplePayments { is_on: self.sends_payments });
+        }
+        if self.next_undo != faults.next_undo_id() {
+            self.next_undo = faults.next_undo_id();
+            self.listener.report(HostReport::NextUndo(faults.next_undo()));
         }
     }
 

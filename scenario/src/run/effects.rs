@@ -1,8 +1,9 @@
 //! Carries out what the fault scheduler and the story decide, and tells the checker and the audience of it.
 
-use super::backend::{Action, NodeAction};
-use super::faults::FaultScheduler;
+use super::backend::{Action, NodeAction, NodeOrder};
 use super::runner::ScenarioRunner;
+use crate::preset::Payment;
+use crate::state::model::{Answer, Began, HostCommand, RelayKind, Sent};
 use crate::state::{Happening, RunEvent};
 use crate::values::format;
 use rumormill_node::proto::{Command, Counters, Time};
@@ -44,21 +45,28 @@ impl ScenarioRunner<'_> {
         }
     }
 
-    /// Changes the active faults at the user's command.
-    pub(super) fn change_faults(
-        &mut self,
-        change: impl FnOnce(&mut FaultScheduler) -> Result<String, String>,
-    ) -> Result<String, String> {
-        let result = change(&mut self.cluster.faults);
-        if let Ok(message) = &result {
-            self.publish(RunEvent::fault(message.clone()));
+    /// Has the fault scheduler carry out a command.
+    pub(super) fn change_faults(&mut self, command: &HostCommand) -> Answer {
+        let elapsed = self.cluster.elapsed();
+        let mut receipt = self.cluster.faults.perform(elapsed, command)?;
+        self.publish(RunEvent::fault(receipt.text.clone()));
+
+        // Only the node knows the id of a payment.
+        if let [Action::Pay(payment)] = self.cluster.faults.actions[..] {
+            self.cluster.faults.actions.clear();
+            receipt.began = self.pay(payment).map_or(Began::Nothing, Began::Sent);
         }
 
         self.apply_actions();
-        if result.is_ok() {
-            self.presenter.audience.publish_faults(&mut self.cluster);
-        }
-        result
+        self.presenter.audience.publish_faults(&mut self.cluster);
+        Ok(receipt)
+    }
+
+    /// As in a preset, the node only warns if it can't pay.
+    fn pay(&mut self, Payment { from, to, amount, fee, .. }: Payment) -> Option<Sent> {
+        let to = self.cluster.backend.id(to)?.account();
+        let id = self.cluster.backend.originate(from, Command::Transfer { to, amount, fee }).ok()??;
+        Some(Sent::Known { kind: RelayKind::Transaction, id })
     }
 
     fn apply_actions(&mut self) {
@@ -67,9 +75,12 @@ impl ScenarioRunner<'_> {
         self.cluster.process_events();
         let now = self.cluster.now();
 
-        for node in self.cluster.faults.take_reformed() {
-            // A node that can't be told this has only begun a double spend, which ends by itself.
-            let _ = self.cluster.backend.set_misconduct(node, None);
+        for (node, order) in std::mem::take(&mut self.cluster.faults.orders) {
+            match order {
+                // A node that can't be told this has only begun a double spend, which ends by itself.
+                NodeOrder::Conduct(misconduct) => drop(self.cluster.backend.set_misconduct(node, misconduct)),
+                NodeOrder::Pardon(peer) => self.cluster.backend.pardon(node, peer),
+            }
         }
         for action in &actions {
             if let Action::Control(node, NodeAction::Kill) = action {
@@ -129,6 +140,7 @@ impl ScenarioRunner<'_> {
         for (node, reason) in self.cluster.backend.take_failed() {
             self.cluster.process_events();
             self.cluster.checker.on_node_down(self.cluster.elapsed(), node);
+            self.cluster.faults.on_node_down(node);
             // The other nodes' agreement does not make up for the missing one.
             self.cluster.checker.expect_node(node);
             self.publish(RunEvent::Down { node, reason });

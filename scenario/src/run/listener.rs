@@ -2,12 +2,16 @@
 
 use crate::measure::Outcome;
 use crate::state::RunEvent;
+use crate::state::model::HostReport;
 use rumormill_node::proto::Time;
 use std::time::Duration;
 
 /// Receives the state of a run that its events do not contain.
 pub trait RunListener: Send + Sync {
     fn control(&self, _at: Time, _control: RunEvent) {}
+    /// What only the dashboard that sends the commands needs to know.
+    #[doc(hidden)]
+    fn report(&self, _report: HostReport) {}
     /// Whether [`control`](Self::control) needs the state of the expectations several times a second.
     fn follows_expectations(&self) -> bool {
         true

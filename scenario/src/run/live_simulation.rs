@@ -6,7 +6,7 @@ use super::{Readers, RunListener, RunSettings, SavePresetAs, Scenario, ScenarioR
 use crate::measure::{Outcome, SpeedMeter};
 use crate::preset::lessons::LessonRuns;
 use crate::preset::{EngineKind, Preset, TimelineEntry};
-use crate::state::model::{HostCommand, RunSnapshot, Snapshot};
+use crate::state::model::{HostCommand, HostReport, RunSnapshot, Snapshot};
 use crate::state::{EventFold, EventQueue, Record, RunEvent, RunInfo};
 use crate::values::Speed;
 use rumormill_node::proto::Time;
@@ -28,12 +28,17 @@ pub type SaveRunAs = Rc<dyn Fn(&Preset, &[TimelineEntry], Option<&str>) -> Strin
 /// Collects what the events do not contain.
 struct Collector {
     lines: Arc<EventQueue>,
+    reports: Mutex<Vec<HostReport>>,
     now: Mutex<Time>,
 }
 
 impl RunListener for Collector {
     fn control(&self, at: Time, control: RunEvent) {
         self.lines.control(at, control);
+    }
+
+    fn report(&self, report: HostReport) {
+        lock(&self.reports).push(report);
     }
 
     fn set_time(&self, now: Time, _lag: Duration) {
@@ -89,7 +94,8 @@ impl LiveSimulation {
         };
 
         let info = RunInfo::new(&preset, scenario.plan.count, start, settings.speed);
-        let collector = Arc::new(Collector { lines: EventQueue::with_capacity(EVENTS), now: Mutex::new(start) });
+        let collector =
+            Arc::new(Collector { lines: EventQueue::with_capacity(EVENTS), reports: Mutex::default(), now: Mutex::new(start) });
         let mut fold = EventFold::new(&info, Arc::clone(&collector.lines)).keeping_current();
         fold.state.base.controls = supported_controls(EngineKind::Simulation, false);
 
@@ -140,6 +146,9 @@ impl LiveSimulation {
                 push_line(recording, line.to_json(self.info.start).get());
             }
         });
+        for report in lock(&self.collector.reports).drain(..) {
+            self.fold.state.report(report);
+        }
     }
 
     /// Whether the story has reached a slide that no snapshot has shown. A dashboard can only return to those that it has seen.

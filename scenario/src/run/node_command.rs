@@ -1,9 +1,9 @@
 //! Translates the commands that a node carries out itself.
 
-use crate::state::model::HostCommand;
+use crate::state::model::{Answer, Began, HostCommand, Receipt, RelayKind, Sent};
 use crate::values::format::coins;
 use crate::values::{PEER_FORMAT, PeerAddress};
-use rumormill_node::chain::{NodeId, Transfer};
+use rumormill_node::chain::{Hash256, NodeId, Transfer};
 use rumormill_node::proto::{Command, HostPeer};
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 
@@ -71,6 +71,23 @@ impl NodeCommand {
             _ => return None,
         };
         Some(translated.map(|(command, description)| Self { node: *node, command, description }))
+    }
+
+    /// Whether the node creates a payment or a message for it.
+    pub(super) const fn creates_id(&self) -> bool {
+        matches!(self.command, Command::Publish { .. } | Command::Transfer { .. } | Command::ReplaceTransfer { .. })
+    }
+
+    /// The answer for the user, from that of the node with this name: the id of what it has created, or its reason for refusing.
+    #[doc(hidden)]
+    pub fn answer(&self, name: &str, id: Result<Option<Hash256>, String>) -> Answer {
+        let id = id.map_err(|reason| format!("{name}: {reason}"))?;
+        let began = match (&self.command, id) {
+            (Command::Publish { .. }, Some(id)) => Began::Sent(Sent::Known { kind: RelayKind::Message, id }),
+            (Command::Transfer { .. }, Some(id)) => Began::Sent(Sent::Known { kind: RelayKind::Transaction, id }),
+            _ => Began::Nothing,
+        };
+        Ok(Receipt { text: format!("{name} {}", self.description), began })
     }
 }
 

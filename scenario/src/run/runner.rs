@@ -21,6 +21,7 @@ use super::user_changes;
 use crate::measure::{ExpectationChecker, Outcome};
 use crate::preset::{Plan, TimelineEntry};
 use crate::state::RunEvent;
+use crate::state::model::HostReport;
 use rumormill_node::proto::{Command, EventSink};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -156,8 +157,12 @@ impl<'a> ScenarioRunner<'a> {
         if self.presenter.audience.follows_state() {
             self.presenter.conversations.prepare_stage(&self.cluster);
         }
+        if !self.cluster.faults.mines_on_request() {
+            self.presenter.audience.listener.report(HostReport::NoProofOfWork);
+        }
         self.cluster.faults.start();
         self.apply_scheduled();
+        self.presenter.audience.publish_changes(&self.cluster);
 
         // Users should see a block soon. In a simulation, which measures, all blocks take their time.
         if !self.cluster.is_simulation()
@@ -296,6 +301,7 @@ impl<'a> ScenarioRunner<'a> {
             self.presenter.show_failures(&self.cluster, &self.judge);
         }
         self.notice_crashes();
+        self.presenter.audience.publish_changes(&self.cluster);
         self.sampler.read_memory_if_due(&mut self.cluster);
         self.presenter.show_turn(&mut self.cluster, &self.judge);
     }

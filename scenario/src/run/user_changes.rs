@@ -111,9 +111,7 @@ fn record_command(cluster: &mut Cluster<'_>, node: u32, command: &Command) -> Re
         }
         Command::Mine(mining) => {
             let tries = mining.map_or(0, |mining| mining.tries_per_second);
-            if !cluster.faults.note_hash_rate(now, node, tries) {
-                return Err("the speed of a miner that has nearly all hash power");
-            }
+            cluster.faults.note_hash_rate(now, node, tries);
         }
         Command::Connect(_) | Command::ConnectHost(_) => {
             let peer = addressed_node(cluster, command).ok_or(PEERS)?;

@@ -4,7 +4,7 @@ use super::older_nodes::{self, if_known};
 use super::{CallError, Client, ClientError, Subscription};
 use crate::rpc::{NodeStatus, NodeSummary, Overview, PeerInfo, Readiness, SyncStatus};
 use rumormill_node::capture::Entry;
-use rumormill_node::chain::{Transfer, TxId};
+use rumormill_node::chain::{Hash256, Transfer, TxId};
 use serde_json::{Value, json};
 use std::time::Duration;
 #[cfg(feature = "wallet")]
@@ -84,8 +84,8 @@ impl Client {
         self.try_call::<Value>(method, parameters).await.map(drop)
     }
 
-    pub(crate) async fn node_pay(&self, to: &str, amount: u64, fee: u64) -> Result<(), CallError> {
-        self.execute("node_pay", json!({ "to": to, "amount": amount, "fee": fee })).await
+    pub(crate) async fn node_pay(&self, to: &str, amount: u64, fee: u64) -> Result<Hash256, CallError> {
+        self.try_call("node_pay", json!({ "to": to, "amount": amount, "fee": fee })).await
     }
 
     /// Replaces the node's own pending payment that has the nonce of this transfer.
@@ -103,12 +103,18 @@ impl Client {
         self.execute("mining_stop", json!({})).await
     }
 
-    pub(crate) async fn mining_mine(&self, blocks: u32) -> Result<(), CallError> {
-        self.execute("mining_mine", json!({ "blocks": blocks })).await
+    pub(crate) async fn mining_mine(&self, blocks: u32) -> Result<Vec<Hash256>, CallError> {
+        self.try_call("mining_mine", json!({ "blocks": blocks })).await
     }
 
-    pub(crate) async fn net_publish(&self, protocol: &str, kind: &str, data: &str) -> Result<(), CallError> {
-        self.execute("net_publish", json!({ "protocol": protocol, "kind": kind, "data": data })).await
+    /// Returns the id of the message, unless the node is too old to tell it.
+    pub(crate) async fn net_broadcast(&self, protocol: &str, kind: &str, data: &str) -> Result<Option<Hash256>, CallError> {
+        let message = json!({ "protocol": protocol, "kind": kind, "data": data });
+        let id = if_known(self.try_call("net_broadcast", message.clone()).await)?;
+        if id.is_none() {
+            self.execute("net_publish", message).await?;
+        }
+        Ok(id)
     }
 
     pub(crate) async fn net_connect(&self, address: &str) -> Result<(), CallError> {

@@ -3,10 +3,10 @@
 use super::Access::{Read, Write};
 use super::documentation::{CLUSTER, IN_MEMORY};
 use super::{Call, NoParameters, Registry, RpcError, find_node};
-use rumormill_node::proto::Command;
+use rumormill_node::proto::{Command, Mining};
 use rumormill_scenario::limits::DEFAULT_MISCONDUCT;
 use rumormill_scenario::preset::Fault;
-use rumormill_scenario::state::model::{FaultLine, HostCommand, Misconduct, Snapshot};
+use rumormill_scenario::state::model::{Answer, FaultLine, HostCommand, Misconduct, Refusal, Snapshot};
 use rumormill_scenario::values::{LinkChange, parse_share};
 use rumormill_scenario::{CommandRequest, read_fault};
 use schemars::JsonSchema;
@@ -50,11 +50,32 @@ pub(super) fn add(methods: &mut Registry) {
 impl<P> Call<P> {
     /// Has the cluster carry out a command. Returns what it did, in words.
     async fn run(&self, command: HostCommand) -> Result<String, RpcError> {
+        let receipt = self.ask(command).await?.map_err(|refusal| RpcError::Rejected(refusal.to_string()))?;
+        Ok(receipt.text)
+    }
+
+    async fn ask(&self, command: HostCommand) -> Result<Answer, RpcError> {
         let run = self.server.commands.as_ref().ok_or(RpcError::Unsupported("this is a single node: use `rumormill cluster`"))?;
         let (sender, reply) = oneshot::channel();
         // The client may have left.
         run(CommandRequest::answering(command, move |answer| drop(sender.send(answer))));
-        reply.await.map_err(|_| RpcError::Rejected("the run has ended".to_owned()))?.map_err(RpcError::Rejected)
+        reply.await.map_err(|_| RpcError::Rejected("the run has ended".to_owned()))
+    }
+
+    /// Has the node mine with so many hashes per second, or not at all. A cluster keeps that among the changes in force.
+    pub(super) async fn set_hash_rate(&self, rate: Option<u64>) -> Result<(), RpcError> {
+        if self.server.commands.is_none() {
+            return self.execute(Command::Mine(rate.map(|tries_per_second| Mining { tries_per_second }))).await;
+        }
+
+        // A node answers in order. So this fails if it is down, and the second query returns once it has the new rate.
+        let client = self.client()?;
+        client.query(|_| ()).await?;
+        let node = Some(self.node()?.index);
+        match self.ask(HostCommand::Mining { node, is_on: rate.is_some(), rate }).await? {
+            Ok(_) | Err(Refusal::Needless(_)) => Ok(client.query(|_| ()).await?),
+            Err(refusal) => Err(RpcError::Rejected(refusal.to_string())),
+        }
     }
 
     /// Has the node carry out a command.

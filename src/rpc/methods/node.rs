@@ -343,12 +343,12 @@ async fn start_mining(call: Call<Speed>) -> Result<bool, RpcError> {
     if tries_per_second > MAX_TRIES {
         return Err(RpcError::Parameters(format!("hashes_per_second is {tries_per_second}, the limit is {MAX_TRIES}")));
     }
-    call.execute(Command::Mine(Some(Mining { tries_per_second }))).await?;
+    call.set_hash_rate(Some(tries_per_second)).await?;
     Ok(true)
 }
 
 async fn stop_mining(call: Call<NoParameters>) -> Result<bool, RpcError> {
-    call.execute(Command::Mine(None)).await?;
+    call.set_hash_rate(None).await?;
     Ok(true)
 }
 

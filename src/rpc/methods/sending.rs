@@ -19,6 +19,7 @@ the message twice.";
 
 pub(super) fn add(methods: &mut Registry) {
     methods.add_direct("net_publish", Write, "Publishes a message to every node that runs a protocol.", publish);
+    methods.add_direct("net_broadcast", Write, "Publishes a message as `net_publish` does, and returns its id.", broadcast);
     methods.add_direct("net_send", Write, "Sends a protocol's message to one connected peer.", send);
     methods.add_direct("net_deliver", Write, DELIVER, deliver);
 }
@@ -70,10 +71,25 @@ fn decode(text: &str) -> Result<Vec<u8>, RpcError> {
     Ok(data)
 }
 
+impl Publication {
+    fn command(&self) -> Result<Command, RpcError> {
+        Ok(Command::Publish { topic: self.protocol.clone(), kind: self.kind.clone(), data: decode(&self.data)? })
+    }
+}
+
 async fn publish(call: Call<Publication>) -> Result<bool, RpcError> {
-    let Publication { protocol, kind, data } = &call.parameters;
-    call.execute(Command::Publish { topic: protocol.clone(), kind: kind.clone(), data: decode(data)? }).await?;
+    call.execute(call.parameters.command()?).await?;
     Ok(true)
+}
+
+async fn broadcast(call: Call<Publication>) -> Result<String, RpcError> {
+    let command = call.parameters.command()?;
+    let Some(id) = call.client()?.originate(command.clone()).await? else {
+        return Err(RpcError::Parameters(format!("protocol and kind are limited to {MAX_TEXT} bytes each")));
+    };
+
+    call.note(command);
+    Ok(id.to_string())
 }
 
 async fn send(call: Call<DirectMessage>) -> Result<bool, RpcError> {

@@ -6,7 +6,7 @@ use crate::session::Outputs;
 use crate::shutdown::Shutdown;
 use rumormill_node::proto::Time;
 use rumormill_scenario::state::RunEvent;
-use rumormill_scenario::state::model::Verdict;
+use rumormill_scenario::state::model::{HostReport, Verdict};
 use rumormill_scenario::values::format_duration;
 use rumormill_scenario::{Outcome, RunListener};
 use std::io::IsTerminal;
@@ -49,6 +49,10 @@ impl RunListener for ClusterListener {
 
     fn control(&self, at: Time, control: RunEvent) {
         self.outputs.control_at(at, control);
+    }
+
+    fn report(&self, report: HostReport) {
+        self.outputs.report(report);
     }
 
     fn set_time(&self, now: Time, lag: Duration) {

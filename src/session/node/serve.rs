@@ -6,16 +6,15 @@ use super::plan::StartPlan;
 use super::sample_payments::SamplePayments;
 use super::start::RunningNode;
 use super::unless_shut_down;
-use crate::session::Outputs;
+use crate::session::{Outputs, own_node};
 use crate::shutdown::{Reason, Shutdown};
 use crate::timer;
 use rumormill_node::Node;
+use rumormill_node::chain::SealKind;
 use rumormill_node::proto::{Command, Counters, Mining};
-use rumormill_scenario::NodeCommand;
 use rumormill_scenario::class::Instruction;
-use rumormill_scenario::state::model::HostCommand;
+use rumormill_scenario::state::model::{Answer, Began, HostCommand, HostReport, Receipt, Refusal};
 use rumormill_scenario::state::{ConversationReader, RunEvent};
-use rumormill_scenario::values::format::plural;
 use std::pin::pin;
 use std::time::Duration;
 use tokio::time::{Instant, Interval};
@@ -44,10 +43,7 @@ pub(super) async fn serve(
         tokio::select! {
             biased;
             reason = &mut shut_down => return reason,
-            Some(command) = commands.recv() => match command {
-                HostCommand::Mining { is_on, .. } => drop(unless_shut_down(shutdown, handler.set_mining(is_on)).await),
-                command => handler.perform(command),
-            },
+            Some(command) = commands.recv() => drop(unless_shut_down(shutdown, handler.perform(command)).await),
             Some(instruction) = instructions.recv() => match instruction {
                 Instruction::Show(control) => outputs.control(control),
                 Instruction::Follow { dashboard, orders } => follower.follow(node, dashboard, *orders),
@@ -67,8 +63,8 @@ struct CommandHandler<'a> {
     name: String,
     outputs: &'a Outputs,
     payments: SamplePayments,
-    /// How fast the node mined when the user stopped that.
-    speed_before_stop: Option<Mining>,
+    /// The hashes per second with which the node takes up mining.
+    base_rate: u64,
     /// Reads the messages on the link that the dashboard shows.
     conversation: Option<ConversationReader>,
     conversation_timer: Interval,
@@ -87,68 +83,49 @@ impl<'a> CommandHandler<'a> {
             outputs.control(RunEvent::SamplePayments { is_on: true });
         }
 
+        if plan.network.spec.seal != SealKind::Work {
+            outputs.report(HostReport::NoProofOfWork);
+        }
+
         let conversation_timer = timer::every(ConversationReader::INTERVAL, Instant::now());
-        Self { node, name, outputs, payments, speed_before_stop: None, conversation: None, conversation_timer }
+        Self { node, name, outputs, payments, base_rate: Mining::DEFAULT_TRIES, conversation: None, conversation_timer }
     }
 
-    fn perform(&mut self, command: HostCommand) {
-        match command {
-            HostCommand::ToggleTraffic => self.toggle_payments(),
-            HostCommand::Mine { blocks, .. } => self.mine(blocks.into()),
+    async fn perform(&mut self, command: HostCommand) {
+        let answer = match command {
             HostCommand::Listen(link) => {
                 self.conversation = link.map(|(node, peer)| ConversationReader::new(node, peer));
-                self.conversation_timer.reset_immediately();
+                return self.conversation_timer.reset_immediately();
             }
-            command => self.pass_to_node(&command),
-        }
+            _ if command.is_playback() => return,
+            HostCommand::ToggleTraffic => Ok(self.toggle_payments()),
+            HostCommand::Mining { is_on, rate, .. } => self.set_mining(is_on, rate).await,
+            command => own_node::perform(&command, self.node, &self.name).await,
+        };
+        self.outputs.answer(answer);
     }
 
-    fn toggle_payments(&mut self) {
+    fn toggle_payments(&mut self) -> Receipt {
         let change = self.payments.toggle();
         self.outputs.control(RunEvent::SamplePayments { is_on: self.payments.is_on() });
-        self.notify(format!("{} {change}", self.name));
+        Receipt::plain(format!("{} {change}", self.name))
     }
 
-    async fn set_mining(&mut self, is_on: bool) {
-        let Ok(mining) = self.node.query(|state| state.mining()).await else { return };
-        let change = match (mining, is_on) {
-            (Some(_), true) => "is mining already",
-            (None, false) => "isn't mining",
-            (Some(_), false) => {
-                self.speed_before_stop = mining;
-                self.node.command(Command::Mine(None));
-                "stops mining"
+    async fn set_mining(&mut self, is_on: bool, rate: Option<u64>) -> Answer {
+        let name = &self.name;
+        let mining = self.node.query(|state| state.mining()).await.map_err(|error| error.to_string())?;
+        let (text, tries_per_second) = match (mining, is_on) {
+            (Some(_), true) => return Err(Refusal::Needless(format!("{name} is mining already"))),
+            (None, false) => return Err(Refusal::Needless(format!("{name} isn't mining"))),
+            (Some(mining), false) => {
+                self.base_rate = mining.tries_per_second;
+                (format!("{name} stops mining"), 0)
             }
-            (None, true) => {
-                let default = Mining { tries_per_second: Mining::DEFAULT_TRIES };
-                self.node.command(Command::Mine(self.speed_before_stop.or(Some(default))));
-                "starts mining"
-            }
+            (None, true) => (format!("{name} starts mining"), rate.unwrap_or(self.base_rate)),
         };
-        self.notify(format!("{} {change}", self.name));
-    }
 
-    fn mine(&self, blocks: u64) {
-        for _ in 0..blocks {
-            self.node.command(Command::MineBlock);
-        }
-        self.notify(format!("{} mines {}", self.name, plural(blocks, "block", "blocks")));
-    }
-
-    /// Ignores commands that only a cluster has.
-    fn pass_to_node(&self, command: &HostCommand) {
-        match NodeCommand::of(command, |_| None) {
-            Some(Ok(NodeCommand { command, description, .. })) => {
-                self.node.command(command);
-                self.notify(format!("{} {description}", self.name));
-            }
-            Some(Err(error)) => self.notify(error),
-            None => {}
-        }
-    }
-
-    fn notify(&self, text: String) {
-        self.outputs.control(RunEvent::Notice { text });
+        self.node.command(Command::Mine(is_on.then_some(Mining { tries_per_second })));
+        Ok(Receipt { text, began: Began::Mining(vec![(own_node::INDEX, tries_per_second)]) })
     }
 
     fn read_conversation(&mut self) {

@@ -139,7 +139,8 @@ pub(crate) fn clock(ctx: &RenderContext<'_>, frozen: bool, age: Option<Duration>
         let (balance, style) = ctx.known(balance, theme.text);
         parts.push((format!("balance {balance}"), style));
     }
-    if snapshot.sends_sample_payments {
+    // Most clusters pay from the start.
+    if snapshot.sends_sample_payments && snapshot.seed.is_none() {
         parts.push(("traffic on".to_owned(), theme.busy));
     }
     let mode = match clock.mode {

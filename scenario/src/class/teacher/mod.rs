@@ -15,7 +15,7 @@ use super::ranking::Ranking;
 use crate::preset::{Fault, Plan, TimedFault};
 use crate::run::{Action, FaultScheduler, NodeAction};
 use crate::state::RunEvent;
-use crate::state::model::{ClassTopology, HostCommand, LinkEnd, Snapshot, Standing};
+use crate::state::model::{Answer, ClassTopology, HostCommand, LinkEnd, Receipt, Refusal, Snapshot, Standing};
 use crate::values::{NameTable, Selection, format_duration};
 use links::{edges, relays};
 use rumormill_node::chain::NodeId;
@@ -71,30 +71,37 @@ impl Class {
         Self { members, topology, faults, links, paused, bans, last_ban: 0, start, published, ranking }
     }
 
-    /// Carries out a command. Returns what was done, or why it was not; `None`: the command does not concern the members.
+    /// Carries out a command; `None` if it does not concern the members.
     #[doc(hidden)]
-    pub fn perform(&mut self, command: &HostCommand, snapshot: &Snapshot, now: Time) -> Option<Result<String, String>> {
+    pub fn perform(&mut self, command: &HostCommand, snapshot: &Snapshot, now: Time) -> Option<Answer> {
         let elapsed = now.since(self.start);
         self.faults.names = names(snapshot);
         Some(match command {
             HostCommand::Topology(topology) => {
                 self.topology = *topology;
-                Ok(describe(*topology).to_owned())
+                Ok(Receipt::plain(describe(*topology)))
             }
-            HostCommand::Inject(TimedFault { kind, duration }) => {
-                if let Err(reason) = self.check(kind, snapshot) {
-                    return Some(Err(reason));
-                }
-                self.add_links(snapshot);
-                let duration = duration.unwrap_or(MAX_FAULT).min(MAX_FAULT);
-                self.faults.inject(elapsed, kind.clone(), Some(duration))
+            HostCommand::Inject(fault) => self.inject(fault, snapshot, elapsed),
+            HostCommand::Resume(_) | HostCommand::Undo(_) | HostCommand::UndoLatest(_) | HostCommand::ClearFaults => {
+                self.faults.perform(elapsed, command)
             }
-            HostCommand::Resume(node) => self.faults.resume(elapsed, *node),
-            HostCommand::Undo(number) => self.faults.undo(elapsed, *number),
-            HostCommand::UndoLatest(_) => self.faults.undo(elapsed, None),
-            HostCommand::Add { .. } | HostCommand::DoubleSpend { .. } => Err("only a cluster has this fault".to_owned()),
-            HostCommand::ClearFaults => Ok(format!("undid all faults: {}", self.faults.undo_all(elapsed))),
-            HostCommand::SavePreset(_) => Err("a preset cannot contain a class".to_owned()),
+            HostCommand::Add { .. } | HostCommand::DoubleSpend { .. } => Err(Refusal::NEEDS_CLUSTER),
+            HostCommand::SavePreset(_) => Err(Refusal::Unsupported("a preset cannot contain a class")),
+            _ => self.perform_on_member(command, snapshot, now)?.map(Receipt::plain).map_err(Refusal::Impossible),
+        })
+    }
+
+    fn inject(&mut self, fault: &TimedFault, snapshot: &Snapshot, elapsed: Duration) -> Answer {
+        self.check(&fault.kind, snapshot)?;
+        self.add_links(snapshot);
+
+        let duration = fault.duration.unwrap_or(MAX_FAULT).min(MAX_FAULT);
+        self.faults.perform(elapsed, &HostCommand::inject(fault.kind.clone(), Some(duration)))
+    }
+
+    /// Returns what was done, or why it was not; `None` if the command is for another node.
+    fn perform_on_member(&mut self, command: &HostCommand, snapshot: &Snapshot, now: Time) -> Option<Result<String, String>> {
+        Some(match command {
             HostCommand::Ban { node, id, duration, .. } => {
                 let by = self.member(*node, snapshot);
                 let (Ok(peer), true) = (id.parse::<NodeId>(), by.is_some() || *node == DASHBOARD) else { return None };
@@ -301,6 +308,7 @@ pub(super) fn names(snapshot: &Snapshot) -> NameTable {
 mod tests {
     use super::*;
     use crate::state::model::Node;
+    use crate::state::model::UserCommand;
 
     const START: Time = Time(1_000_000);
 
@@ -328,8 +336,8 @@ mod tests {
         let mut orders_at = |second, ban: Option<u64>| {
             let now = START + Duration::from_secs(second);
             if let Some(duration) = ban.map(Duration::from_secs) {
-                let ban = HostCommand::Ban { node: 1, id: id(2).to_string(), name: "ben".to_owned(), duration: Some(duration) };
-                class.perform(&ban, &snapshot, now).unwrap().unwrap();
+                let ban = UserCommand::Ban { node: 1, id: id(2).to_string(), name: "ben".to_owned(), duration: Some(duration) };
+                class.run(&ban, &snapshot, now).unwrap().unwrap();
             }
             class.update(&snapshot, now);
             // As the member gets them.
@@ -349,9 +357,9 @@ mod tests {
     #[test]
     fn sentences_about_faults_name_the_members() {
         let (mut class, snapshot) = class(["dashboard", "anna", "ben"]);
-        let pause = HostCommand::inject(Fault::Pause(2.into()), Some(Duration::from_secs(5)));
-        assert_eq!(class.perform(&pause, &snapshot, START), Some(Ok("fault #1: pause ben for 5s".to_owned())));
-        assert_eq!(class.perform(&HostCommand::Resume(1), &snapshot, START), Some(Err("anna is not paused".to_owned())));
+        let pause = UserCommand::inject(Fault::Pause(2.into()), Some(Duration::from_secs(5)));
+        assert_eq!(class.run(&pause, &snapshot, START), Some(Ok("fault #1: pause ben for 5s".to_owned())));
+        assert_eq!(class.run(&UserCommand::Resume(1), &snapshot, START), Some(Err("anna is not paused".to_owned())));
         let mut texts = Vec::new();
         for event in [0, 5].into_iter().flat_map(|second| class.update(&snapshot, START + Duration::from_secs(second))) {
             match event {

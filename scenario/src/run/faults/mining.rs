@@ -1,75 +1,140 @@
-//! Stops and starts the mining of nodes at the user's command.
+//! Changes how fast nodes mine, and tells them the rates that follow from that.
 
 use super::FaultScheduler;
-use super::edits::mine;
-use super::ways_back::WayBack;
+use super::in_force::{Effect, MinerSetting};
+use crate::limits::{MAX_HASH_POWER, MAX_TRIES};
+use crate::preset::Fault;
+use crate::run::backend::{Action, NodeAction};
+use crate::state::model::{Answer, Began, Receipt, Refusal};
+use rumormill_node::link::MILLION;
+use rumormill_node::proto::{Command, Mining};
 use std::time::Duration;
 
+pub(super) fn mine(node: u32, tries_per_second: u64) -> Action {
+    Action::Control(node, NodeAction::Command(Command::Mine((tries_per_second > 0).then_some(Mining { tries_per_second }))))
+}
+
 impl FaultScheduler {
-    /// `node` is `None` for all. Returns a description of what was done.
-    ///
-    /// # Errors
-    /// A message for the user if it would have no effect.
-    pub(in crate::run) fn set_mining(&mut self, at: Duration, node: Option<u32>, is_on: bool) -> Result<String, String> {
-        if let Some(node) = node.filter(|node| !self.should_run.contains(node)) {
-            return Err(format!("{} is not a part of the run: choose another node", self.names.of(node)));
-        }
+    /// Stops or starts one miner, or else all. Without a `rate`, each takes up the one that it had.
+    pub(super) fn set_mining(&mut self, at: Duration, only: Option<u32>, is_on: bool, rate: Option<u64>) -> Answer {
+        let nodes = match only {
+            None => Vec::from_iter(self.should_run.iter().copied()),
+            Some(node) if self.should_run.contains(&node) => vec![node],
+            Some(node) => return Err(format!("{} is not a part of the run: choose another node", self.names.of(node)).into()),
+        };
 
-        let changes = self.changed_rates(node, is_on);
-        let name = node.map(|node| self.names.of(node));
-        if changes.is_empty() {
-            return Err(match (name, is_on) {
-                _ if self.edits.block_time.is_zero() => "this cluster has no miners".to_owned(),
-                (Some(name), true) => format!("{name} is mining already"),
-                (Some(name), false) => format!("{name} isn't mining"),
-                (None, true) => "all miners are mining already".to_owned(),
-                (None, false) => "no node is mining".to_owned(),
-            });
-        }
-
-        let mut earlier = Vec::new();
-        for (node, rate) in changes {
-            let own = self.edits.hash_rate(node);
-            if !is_on {
-                self.edits.rates_before_stop.insert(node, own);
-            }
-            earlier.push((node, own));
-            self.set_hash_rate(at, node, rate);
-        }
-        self.remember(WayBack::HashRates(earlier));
-
-        let verb = if is_on { "start" } else { "stop" };
-        Ok(match name {
-            Some(name) => format!("{name} {verb}s mining"),
-            None => format!("all miners {verb} mining"),
-        })
-    }
-
-    /// The nodes that it affects, each with its new hashes per second.
-    fn changed_rates(&self, only: Option<u32>, is_on: bool) -> Vec<(u32, u64)> {
-        let mut changes = Vec::new();
-        for &node in self.should_run.iter().filter(|node| only.is_none_or(|only| only == **node)) {
-            let rate = match (is_on, self.edits.hash_rate(node)) {
-                (false, 1..) => Some(0),
-                // A node that has never mined starts only if it is named.
-                (true, 0) if only.is_some() => self.edits.usual_rate(node).or(self.edits.mean_planned_rate()),
-                (true, 0) => self.edits.usual_rate(node),
+        let mut settings = Vec::new();
+        for node in nodes {
+            let setting = match (is_on, rate, self.miners.applied_rate(node)) {
+                (false, _, 1..) => Some(MinerSetting::Switch(false)),
+                (true, Some(rate), current) if rate != current => Some(MinerSetting::Rate(rate)),
+                (true, None, 0) => self.setting_to_start(node, only.is_some()),
                 _ => None,
             };
-            changes.extend(rate.map(|rate| (node, rate)));
+            settings.extend(setting.map(|setting| (node, setting)));
         }
-        changes
+
+        let name = only.map(|node| self.names.of(node));
+        if settings.is_empty() {
+            return Err(Refusal::Needless(match (name, is_on) {
+                (Some(name), true) => format!("{name} is mining already"),
+                (Some(name), false) => format!("{name} isn't mining"),
+                (None, true) if self.edits.block_time.is_zero() => "this cluster has no miners: name a node".to_owned(),
+                (None, true) => "all miners are mining already".to_owned(),
+                (None, false) => "no node is mining".to_owned(),
+            }));
+        }
+
+        let verb = if is_on { "start" } else { "stop" };
+        let text = match name {
+            Some(name) => format!("{name} {verb}s mining"),
+            None => format!("all miners {verb} mining"),
+        };
+        self.add_change(at, Effect::Mining(settings), text.clone());
+        Ok(Receipt { text, began: Began::Mining(self.update_mining(at)) })
     }
 
-    pub(super) fn set_hash_rate(&mut self, at: Duration, node: u32, tries: u64) {
-        // A way back may concern a node that has been removed since.
-        if !self.should_run.contains(&node) {
-            return;
+    /// A node that has never mined starts only if it is named.
+    fn setting_to_start(&self, node: u32, is_named: bool) -> Option<MinerSetting> {
+        if self.miners.rate_when_on(node, &self.in_force) > 0 {
+            return Some(MinerSetting::Switch(true));
         }
+        match self.miners.planned_rate(node) {
+            0 => is_named.then(|| MinerSetting::Rate(self.miners.planned_mean())),
+            planned => Some(MinerSetting::Rate(planned)),
+        }
+    }
 
-        self.actions.push(mine(node, tries));
-        if !self.note_hash_rate(at, node, tries) {
+    /// A client has told a node to mine with so many hashes per second.
+    pub(in crate::run) fn note_hash_rate(&mut self, at: Duration, node: u32, rate: u64) {
+        let text = format!("{} mines with {rate} hashes per second", self.names.of(node));
+        self.add_change(at, Effect::Mining(vec![(node, MinerSetting::Rate(rate))]), text);
+        self.miners.applied.insert(node, rate);
+        self.note_share(at, node, rate);
+    }
+
+    /// The script gives a node another rate. That overrides the entries so far, which are left with nothing to undo for this node.
+    pub(super) fn settle_hash_rate(&mut self, node: u32, rate: u64) {
+        self.miners.settle(node, MinerSetting::Rate(rate));
+        self.in_force.remove(&mut |entry| match &mut entry.effect {
+            Effect::Mining(settings) => {
+                settings.retain(|(miner, _)| *miner != node);
+                settings.is_empty()
+            }
+            Effect::DoubleSpend { attacker, loan } if *attacker == node => {
+                *loan = None;
+                false
+            }
+            _ => false,
+        });
+    }
+
+    /// Tells each node whose rate has changed. Returns those nodes with their rates.
+    pub(super) fn update_mining(&mut self, at: Duration) -> Vec<(u32, u64)> {
+        let mut changed = Vec::new();
+        for node in 0..self.count {
+            let rate = self.miners.rate(node, &self.in_force);
+            if rate != self.miners.applied_rate(node) {
+                self.apply_hash_rate(node);
+                self.note_share(at, node, rate);
+                changed.push((node, rate));
+            }
+        }
+        changed
+    }
+
+    pub(super) fn apply_hash_rate(&mut self, node: u32) {
+        let rate = self.miners.rate(node, &self.in_force);
+        self.miners.applied.insert(node, rate);
+        self.actions.push(mine(node, rate));
+    }
+
+    /// The rate that gives a node a share of all hashes, in parts per million. If nobody else mines, it is a share of the planned ones.
+    pub(super) fn rate_for_share(&self, node: u32, share: u32) -> u64 {
+        let rate = match self.other_hash_rate(node) {
+            0 => (u128::from(self.miners.planned_total()) * u128::from(share)).div_ceil(MILLION.into()),
+            others => (u128::from(others) * u128::from(share)).div_ceil(MILLION.saturating_sub(share).max(1).into()),
+        };
+        rate.min(MAX_TRIES.into()) as u64
+    }
+
+    /// Adds a rate to the manual faults, where it has to be a share.
+    fn note_share(&mut self, at: Duration, node: u32, rate: u64) {
+        let all = match self.other_hash_rate(node) {
+            0 => self.miners.planned_total().max(rate),
+            others => others.saturating_add(rate),
+        };
+        let share = (u128::from(rate) * u128::from(MILLION) / u128::from(all)) as u32;
+        if share <= MAX_HASH_POWER {
+            self.note_manual(at, Fault::HashPower { share, node });
+        } else {
             self.omitted.insert("the speed of a miner that has nearly all hash power");
         }
+    }
+
+    /// The hashes per second of all other running nodes.
+    pub(super) fn other_hash_rate(&self, node: u32) -> u64 {
+        let others = (0..self.count).filter(|other| *other != node && self.is_running(*other));
+        others.map(|other| self.miners.applied_rate(other)).sum()
     }
 }

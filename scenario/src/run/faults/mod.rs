@@ -1,32 +1,37 @@
 //! The fault scheduler: applies the scenario's timeline, manual faults and traffic to a network.
 //!
-//! It is a state machine without a clock, so it behaves the same on every backend. The state of links and nodes always follows
-//! from the plan and the active faults, in the order in which they began. When a fault ends, the effects of the others remain.
+//! It is a state machine without a clock, so it behaves the same on every backend. Links, nodes, mining and conduct follow
+//! from the plan and the list in `in_force`. `commands` and the timeline add to that list, and `endings` removes from it.
 //! Random faults and traffic have exponentially distributed intervals, drawn from the seed of the run.
 
+mod attacks;
+mod commands;
 mod edits;
-mod interventions;
+mod endings;
+mod in_force;
+mod miners;
 mod mining;
 mod network_state;
+mod pardons;
 mod random;
 mod restore;
 mod status;
 mod traffic;
-mod ways_back;
-
-pub(super) use ways_back::WayBack;
 
 #[cfg(test)]
 mod tests;
 
-use super::backend::{Action, NodeAction};
+use super::backend::{Action, NodeAction, NodeOrder};
 use crate::limits::{MAX_FAULTS, MAX_MESHED};
 use crate::measure::PastFault;
 use crate::preset::{Fault, Plan, TimedFault, TimelineEntry};
+use crate::state::model::{Began, Receipt};
 use crate::values::{NameTable, Selection, connects, format_duration};
 use edits::Edits;
-use interventions::Interventions;
+use in_force::{Effect, Entry, InForce, Listing};
+use miners::Miners;
 use network_state::{NetworkState, links_with_faults, nodes_with_faults};
+use pardons::Pardons;
 use random::RandomFaults;
 use rumormill_node::link::LinkConditions;
 use rumormill_node::shared_sort::SharedSort;
@@ -34,23 +39,6 @@ use std::cell::OnceCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 use traffic::Traffic;
-use ways_back::Step;
-
-/// A fault that has begun and not ended.
-#[derive(Clone, Debug, PartialEq, Eq)]
-struct ActiveFault {
-    /// Shown to the user; unique within a run.
-    number: u32,
-    entry: TimelineEntry,
-    /// Nodes that it no longer keeps down, because they were started again.
-    released: BTreeSet<u32>,
-    /// Its index among the manual faults; `None` for one of the timeline.
-    manual_index: Option<usize>,
-    /// Its index in the history.
-    index: usize,
-    /// The entry as a line of a preset.
-    preset: String,
-}
 
 pub struct FaultScheduler {
     /// The number of nodes.
@@ -71,8 +59,7 @@ pub struct FaultScheduler {
     /// No new faults begin after the end of the run, while the nodes may still agree.
     is_in_grace_period: bool,
     random: RandomFaults,
-    /// In the order in which they began.
-    active: Vec<ActiveFault>,
+    in_force: InForce,
     last_number: u32,
     /// Nodes that run if no fault keeps them down.
     should_run: BTreeSet<u32>,
@@ -85,9 +72,8 @@ pub struct FaultScheduler {
     undone: Vec<TimelineEntry>,
     /// The user's changes that a preset cannot contain, in words.
     pub(super) omitted: BTreeSet<&'static str>,
-    interventions: Interventions,
-    /// The user's changes other than faults, the latest last.
-    steps: Vec<Step>,
+    miners: Miners,
+    pardons: Pardons,
     /// The faults of entries with `when` that have begun.
     triggered: Vec<TimelineEntry>,
     history: Vec<PastFault>,
@@ -97,6 +83,8 @@ pub struct FaultScheduler {
     pub(crate) names: NameTable,
     /// What the backend has to do, until the caller takes it.
     pub actions: Vec<Action>,
+    /// What it has to tell each of these nodes before that.
+    pub(super) orders: Vec<(u32, NodeOrder)>,
     /// What happened on the timeline, until the caller takes it.
     pub messages: Vec<String>,
 }
@@ -118,22 +106,26 @@ impl FaultScheduler {
             next_entry: 0,
             is_in_grace_period: false,
             random: RandomFaults::new(plan),
-            active: Vec::new(),
+            in_force: InForce::default(),
             last_number: 0,
             should_run: (0..plan.count).filter(|node| !plan.late.contains(node)).collect(),
-            applied: NetworkState { links: BTreeMap::new(), nodes: nodes_with_faults(plan.count, &BTreeSet::new(), &[]) },
+            applied: NetworkState {
+                links: BTreeMap::new(),
+                nodes: nodes_with_faults(plan.count, &BTreeSet::new(), &InForce::default()),
+            },
             traffic: Traffic::new(plan),
             edits: Edits::new(plan),
             manual: Vec::new(),
             undone: Vec::new(),
             omitted: BTreeSet::new(),
-            interventions: Interventions::default(),
-            steps: Vec::new(),
+            miners: Miners::new(plan.hash_rates.clone()),
+            pardons: Pardons::default(),
             triggered: Vec::new(),
             history: Vec::new(),
             begun: Vec::new(),
             names: (0..).zip(plan.names.iter().cloned()).collect(),
             actions: Vec::new(),
+            orders: Vec::new(),
             messages: Vec::new(),
         }
     }
@@ -188,31 +180,28 @@ impl FaultScheduler {
 
     /// When [`FaultScheduler::advance`] has to be called next.
     pub fn next_due(&self) -> Option<Duration> {
-        let expiry = self.active.iter().filter_map(|active| active.entry.end()).min();
+        let expiry = self.in_force.iter().filter_map(|entry| entry.until).min();
         let entry = self.timeline.get(self.next_entry).map(|entry| entry.at);
         let new = [entry, self.random.next_due()].map(|due| due.filter(|_| !self.is_in_grace_period));
-        new.into_iter().chain([expiry, self.interventions.next_due(), self.traffic.next_due()]).flatten().min()
+        new.into_iter().chain([expiry, self.traffic.next_due()]).flatten().min()
     }
 
     /// Processes everything that is due, in order of time.
     pub fn advance(&mut self, elapsed: Duration) {
         while let Some(at) = self.next_due().filter(|at| *at <= elapsed) {
-            for active in self.end_faults(at, |active| active.entry.end().is_some_and(|end| end <= at)) {
-                self.messages.push(format!("fault #{} ended: {}", active.number, active.entry.fault.kind.named(&self.names)));
-            }
-            self.expire_interventions(at);
+            self.finish(at, &|entry| entry.until.is_some_and(|until| until <= at));
             while !self.is_in_grace_period
                 && let Some(entry) = self.timeline.get(self.next_entry).filter(|entry| entry.at <= at).cloned()
             {
                 self.next_entry += 1;
-                let message = self.begin_fault(entry, None);
+                let message = self.begin_fault(entry, None).text;
                 self.messages.push(message);
             }
             while !self.is_in_grace_period
                 && let Some(occurrence) = self.random.take_due(at)
             {
                 if let Some(entry) = self.random.entry(&occurrence, self.count, |fault, node| self.can_hit(fault, node)) {
-                    let message = self.begin_fault(entry, None);
+                    let message = self.begin_fault(entry, None).text;
                     self.messages.push(message);
                 }
             }
@@ -235,36 +224,22 @@ impl FaultScheduler {
     /// The run goes on, with the faults that were due in the meantime.
     pub fn end_grace_period(&mut self, elapsed: Duration) {
         self.is_in_grace_period = false;
-        self.traffic.resume(elapsed);
+        self.update_payments(elapsed);
     }
 
-    /// Injects a manual fault, with its values capped at the limits of presets. Returns a description of what was done, which names
-    /// the limits that were exceeded.
-    ///
-    /// # Errors
-    /// A message for the user if it would have no effect.
-    pub fn inject(&mut self, elapsed: Duration, fault: Fault, duration: Option<Duration>) -> Result<String, String> {
-        let way_back = self.way_back(&fault);
-        let description = self.begin_manual(elapsed, fault, duration)?;
-        if let Some(way_back) = way_back {
-            self.remember(way_back);
-        }
-        Ok(description)
-    }
-
-    /// The same for a fault that is a part of another change, or takes one back.
-    fn begin_manual(&mut self, elapsed: Duration, fault: Fault, duration: Option<Duration>) -> Result<String, String> {
-        self.check(&fault)?;
-        let mut entry = TimelineEntry { at: elapsed, fault: TimedFault { kind: fault, duration } };
-        if entry.fault.kind.is_edit() && duration.is_some() {
-            return Err("this fault cannot be undone: omit its duration".to_owned());
-        }
+    /// Begins a fault of the user's that has been checked. The receipt names the limits at which its values were capped.
+    fn begin_manual(&mut self, at: Duration, fault: TimedFault) -> Receipt {
+        let mut entry = TimelineEntry { at, fault };
         let limits = entry.fault.cap();
         // A saved preset has these groups, although its times are rounded.
         self.random.draw_groups(&mut entry, self.count);
         self.manual.push(entry.clone());
-        let description = self.begin_fault(entry, Some(self.manual.len() - 1));
-        Ok(if limits.is_empty() { description } else { format!("{description} ({})", limits.join(", ")) })
+
+        let mut receipt = self.begin_fault(entry, Some(self.manual.len() - 1));
+        if !limits.is_empty() {
+            receipt.text.push_str(&format!(" ({})", limits.join(", ")));
+        }
+        receipt
     }
 
     /// Begins the fault of an entry with `when`, unless the run is at its end. [`Self::messages`] gets what was done.
@@ -276,7 +251,7 @@ impl FaultScheduler {
             Err(reason) => format!("skipped {}: {reason}", fault.kind.named(&self.names)),
             Ok(()) => {
                 self.triggered.push(TimelineEntry { at, fault: fault.clone() });
-                self.begin_fault(TimelineEntry { at, fault }, None)
+                self.begin_fault(TimelineEntry { at, fault }, None).text
             }
         };
         self.messages.push(message);
@@ -284,68 +259,7 @@ impl FaultScheduler {
 
     /// Whether any fault is active that isn't the user's.
     pub(super) fn has_scripted_faults(&self) -> bool {
-        self.active.iter().any(|active| active.manual_index.is_none())
-    }
-
-    /// Ends the pause of a node. Returns a description of what was done.
-    ///
-    /// # Errors
-    /// A message for the user if the node is not paused, or by the scenario.
-    pub fn resume(&mut self, elapsed: Duration, node: u32) -> Result<String, String> {
-        let is_pause = |active: &&ActiveFault| matches!(&active.entry.fault.kind, Fault::Pause(nodes) if nodes.contains(node));
-        let mut pauses = self.active.iter().rev().filter(is_pause);
-        // A manual pause can be ended even while the scenario pauses the node, too.
-        let pause = pauses.clone().find(|active| active.manual_index.is_some()).or_else(|| pauses.next());
-        match pause.map(|active| (active.number, active.manual_index)) {
-            Some((number, Some(_))) => self.undo(elapsed, Some(number)),
-            Some((number, None)) => {
-                Err(format!("{} is paused by fault #{number} of the scenario: undo that one", self.names.of(node)))
-            }
-            None => Err(format!("{} is not paused", self.names.of(node))),
-        }
-    }
-
-    /// Ends the fault with this number, or the latest one. Returns a description of what was done.
-    ///
-    /// # Errors
-    /// A message for the user if there is no such fault.
-    pub fn undo(&mut self, elapsed: Duration, number: Option<u32>) -> Result<String, String> {
-        let number = number.or(self.latest_number()).ok_or("no fault is active: there is nothing to undo")?;
-        if let Some(text) = self.end_intervention(elapsed, number) {
-            return Ok(format!("undid fault #{number}: {text}"));
-        }
-        match self.undo_faults(elapsed, |active| active.number == number).pop() {
-            Some(ended) => Ok(format!("undid fault #{number}: {}", ended.entry.fault.kind.named(&self.names))),
-            None => Err(format!("fault #{number} is not active: choose one from the list of faults")),
-        }
-    }
-
-    /// The number of the latest active fault.
-    fn latest_number(&self) -> Option<u32> {
-        self.active.last().map(|active| active.number).max(self.interventions.numbers().max())
-    }
-
-    /// Ends all faults. Returns how many there were.
-    pub fn undo_all(&mut self, elapsed: Duration) -> usize {
-        let interventions: Vec<u32> = self.interventions.numbers().collect();
-        for number in &interventions {
-            self.end_intervention(elapsed, *number);
-        }
-        interventions.len() + self.undo_faults(elapsed, |_| true).len()
-    }
-
-    /// Ends these faults at the user's command, and returns them.
-    fn undo_faults(&mut self, at: Duration, is_over: impl Fn(&ActiveFault) -> bool) -> Vec<ActiveFault> {
-        let ended = self.end_faults(at, is_over);
-        for ActiveFault { entry, .. } in ended.iter().filter(|active| active.manual_index.is_none()) {
-            if self.timeline.contains(entry) {
-                let fault = TimedFault { kind: entry.fault.kind.clone(), duration: Some(at.saturating_sub(entry.at)) };
-                self.undone.push(TimelineEntry { at: entry.at, fault });
-            } else {
-                self.omitted.insert("the early end of faults that have no fixed time");
-            }
-        }
-        ended
+        self.in_force.faults().any(|fault| !fault.is_users)
     }
 
     pub(super) fn undone_faults(&self) -> &[TimelineEntry] {
@@ -402,7 +316,7 @@ impl FaultScheduler {
     }
 
     fn check(&self, fault: &Fault) -> Result<(), String> {
-        if self.active.len() >= MAX_FAULTS {
+        if self.in_force.faults().count() >= MAX_FAULTS {
             return Err(format!("{MAX_FAULTS} faults are active already: undo some first"));
         }
         if let Some(node) = fault.highest_node().filter(|node| *node >= self.count) {
@@ -428,12 +342,27 @@ impl FaultScheduler {
         }
     }
 
-    fn begin_fault(&mut self, mut entry: TimelineEntry, manual_index: Option<usize>) -> String {
+    fn begin_fault(&mut self, mut entry: TimelineEntry, manual_index: Option<usize>) -> Receipt {
         self.random.draw_groups(&mut entry, self.count);
         self.begun.push(entry.clone());
-        let mut description = entry.fault.kind.named(&self.names);
-        let (at, text, changes_links) = (entry.at, description.clone(), entry.fault.kind.changes_links());
-        let stays_active = match &entry.fault.kind {
+
+        let at = entry.at;
+        let is_manual = manual_index.is_some();
+        let text = entry.fault.kind.named(&self.names);
+        let receipt = match self.act_once(&entry, is_manual) {
+            Some(began) => {
+                self.history.push(PastFault { number: None, text: text.clone(), at, end: Some(at), is_manual });
+                Receipt { text, began }
+            }
+            None => self.keep_in_force(&entry, &text, manual_index),
+        };
+        self.update_network(entry.fault.kind.changes_links());
+        receipt
+    }
+
+    /// Does what a fault does at its beginning. Returns `None` unless that is all.
+    fn act_once(&mut self, entry: &TimelineEntry, is_users: bool) -> Option<Began> {
+        match &entry.fault.kind {
             Fault::Restart(nodes) => {
                 for node in nodes.iter(self.count) {
                     if self.is_running(node) {
@@ -441,73 +370,68 @@ impl FaultScheduler {
                         self.applied.set_killed(node);
                     }
                 }
-                self.release(at, nodes);
-                false
+                self.release(entry.at, nodes);
+                Some(nodes.iter(self.count).next().map_or(Began::Nothing, Began::Restart))
             }
             Fault::Join(nodes) => {
-                self.release(at, nodes);
-                entry.fault.duration.is_some()
+                self.release(entry.at, nodes);
+                entry.fault.duration.is_none().then_some(Began::Nothing)
             }
-            edit if edit.is_edit() => {
-                self.edit(at, edit);
-                false
-            }
-            _ => true,
-        };
-        let (number, end) = if stays_active { (Some(self.last_number + 1), None) } else { (None, Some(at)) };
-        self.history.push(PastFault { number, text, at, end, is_manual: manual_index.is_some() });
-        if stays_active {
-            self.last_number += 1;
-            description = format!("fault #{}: {description}", self.last_number);
-            if let Some(duration) = entry.fault.duration {
-                description.push_str(&format!(" for {}", format_duration(duration)));
-            }
-            let (number, index, preset) = (self.last_number, self.history.len() - 1, entry.rounded().to_toml());
-            self.active.push(ActiveFault { number, entry, released: BTreeSet::new(), manual_index, index, preset });
+            edit if edit.is_edit() => Some(self.edit(entry.at, edit, is_users)),
+            _ => None,
         }
-        self.update_network(changes_links);
-        description
     }
 
-    /// Ends these faults, and returns them.
-    fn end_faults(&mut self, at: Duration, is_over: impl Fn(&ActiveFault) -> bool) -> Vec<ActiveFault> {
-        let ended: Vec<_> = self.active.extract_if(.., |active| is_over(active)).collect();
-        for active in &ended {
-            self.history[active.index].end = Some(at);
-            if let Some(entry) = active.manual_index.and_then(|index| self.manual.get_mut(index)) {
-                entry.fault.duration = Some(at.saturating_sub(entry.at));
-            }
-            // Nodes that joined for a limited time leave.
-            if let Fault::Join(nodes) = &active.entry.fault.kind {
-                self.should_run.retain(|node| !nodes.contains(*node));
-            }
+    fn keep_in_force(&mut self, planned: &TimelineEntry, text: &str, manual_index: Option<usize>) -> Receipt {
+        let effect = Effect::Fault { kind: planned.fault.kind.clone(), released: BTreeSet::new() };
+        let entry = self.add_fault(planned.at, effect, text.to_owned(), manual_index.is_some());
+        entry.until = planned.end();
+        if let Some(listing) = &mut entry.listing {
+            listing.manual_index = manual_index;
+            listing.preset = planned.rounded().to_toml();
         }
-        if !ended.is_empty() {
-            self.update_network(ended.iter().any(|active| active.entry.fault.kind.changes_links()));
+
+        let mut text = format!("fault #{}: {text}", self.last_number);
+        if let Some(duration) = planned.fault.duration {
+            text.push_str(&format!(" for {}", format_duration(duration)));
         }
-        ended
+        Receipt { text, began: Began::Fault(self.last_number) }
+    }
+
+    /// Puts something in force as the fault with the next number.
+    fn add_fault(&mut self, at: Duration, effect: Effect, text: String, is_users: bool) -> &mut Entry {
+        self.last_number += 1;
+        let number = self.last_number;
+        let history_index = self.history.len();
+        self.history.push(PastFault { number: Some(number), text: text.clone(), at, end: None, is_manual: is_users });
+
+        let entry = self.in_force.add(at, effect, text);
+        entry.is_users = is_users;
+        entry.listing = Some(Listing { number, history_index, manual_index: None, preset: String::new() });
+        entry
     }
 
     /// These nodes run from now on: no fault keeps them down any more. A fault that keeps no node down ends.
     fn release(&mut self, at: Duration, nodes: &Selection) {
         let count = self.count;
         self.should_run.extend(nodes.iter(count));
-        self.active.retain_mut(|active| {
-            let (Fault::Kill(down) | Fault::Leave(down)) = &active.entry.fault.kind else { return true };
-            active.released.extend(down.iter(count).filter(|node| nodes.contains(*node)));
-            let stays = down.iter(count).any(|node| !active.released.contains(&node));
-            if !stays {
-                self.history[active.index].end = Some(at);
-            }
-            stays
+        let ended = self.in_force.remove(&mut |entry| {
+            let Effect::Fault { kind: Fault::Kill(down) | Fault::Leave(down), released } = &mut entry.effect else {
+                return false;
+            };
+            released.extend(down.iter(count).filter(|node| nodes.contains(*node)));
+            down.iter(count).all(|node| released.contains(&node))
         });
+        for listing in ended.into_iter().filter_map(|entry| entry.listing) {
+            self.history[listing.history_index].end = Some(at);
+        }
     }
 
     /// Adds the actions that lead from the current state of the network to the one that the active faults require.
     fn update_network(&mut self, changes_links: bool) {
-        let nodes = nodes_with_faults(self.count, &self.should_run, &self.active);
+        let nodes = nodes_with_faults(self.count, &self.should_run, &self.in_force);
         // In a large network, the links take most of the time.
-        let mut links = changes_links.then(|| links_with_faults(self.count, self.default_links.clone(), &self.active));
+        let mut links = changes_links.then(|| links_with_faults(self.count, self.default_links.clone(), &self.in_force));
         if let Some(links) = &mut links {
             self.edits.removed_links.iter().for_each(|pair| links.entry(*pair).or_default().cut = true);
             self.note_changed_links();
@@ -516,6 +440,9 @@ impl FaultScheduler {
         self.applied.change_to(nodes, links, &mut self.actions);
         let started = |action: &Action| if let Action::Control(node, NodeAction::Start) = action { Some(*node) } else { None };
         let started: Vec<u32> = self.actions[first..].iter().filter_map(started).collect();
-        self.actions.extend(started.into_iter().flat_map(|node| self.edits.after_start(node)));
+        for node in started {
+            self.actions.extend(self.edits.after_start(node));
+            self.actions.extend(self.miners.applied.get(&node).map(|rate| mining::mine(node, *rate)));
+        }
     }
 }

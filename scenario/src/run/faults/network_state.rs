@@ -1,6 +1,6 @@
 //! The state of links and nodes that follows from the active faults, and the actions that lead from one state to another.
 
-use super::ActiveFault;
+use super::in_force::{Effect, Entry, InForce};
 use crate::preset::Fault;
 use crate::run::backend::{Action, NodeAction};
 use crate::values::{Selection, connects};
@@ -33,7 +33,7 @@ pub(super) struct NetworkState {
 }
 
 /// The state of the nodes with these faults. `should_run` contains the nodes that run without them.
-pub(super) fn nodes_with_faults(count: u32, should_run: &BTreeSet<u32>, faults: &[ActiveFault]) -> Vec<NodeState> {
+pub(super) fn nodes_with_faults(count: u32, should_run: &BTreeSet<u32>, in_force: &InForce) -> Vec<NodeState> {
     // Only a running node can end.
     let end = |node: &mut NodeState, how| node.run = if node.run == Liveness::Running { how } else { node.run };
     let mut nodes = vec![NodeState::default(); count as usize];
@@ -41,13 +41,14 @@ pub(super) fn nodes_with_faults(count: u32, should_run: &BTreeSet<u32>, faults: 
         nodes[*node as usize].run = Liveness::Running;
     }
 
-    for active in faults {
+    for entry in in_force.iter() {
+        let Effect::Fault { kind: fault, released } = &entry.effect else { continue };
         let mut change_nodes = |selection: &Selection, change: &dyn Fn(&mut NodeState)| {
-            for index in selection.iter(count).filter(|index| !active.released.contains(index)) {
+            for index in selection.iter(count).filter(|index| !released.contains(index)) {
                 change(&mut nodes[index as usize]);
             }
         };
-        match &active.entry.fault.kind {
+        match fault {
             Fault::Pause(nodes) => change_nodes(nodes, &|node| node.paused = true),
             Fault::DiskFull(nodes) => change_nodes(nodes, &|node| node.disk_full = true),
             Fault::Kill(nodes) => change_nodes(nodes, &|node| end(node, Liveness::Killed)),
@@ -64,10 +65,10 @@ pub(super) fn nodes_with_faults(count: u32, should_run: &BTreeSet<u32>, faults: 
 pub(super) fn links_with_faults(
     count: u32,
     mut links: BTreeMap<(u32, u32), LinkConditions>,
-    faults: &[ActiveFault],
+    in_force: &InForce,
 ) -> BTreeMap<(u32, u32), LinkConditions> {
-    for active in faults {
-        match &active.entry.fault.kind {
+    for fault in in_force.iter().filter_map(Entry::fault) {
+        match fault {
             Fault::Link { from, to, one_way, change } => {
                 for (pair, conditions) in &mut links {
                     if connects(from, to, *one_way, *pair) {

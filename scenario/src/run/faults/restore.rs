@@ -17,7 +17,7 @@ impl FaultScheduler {
             } else {
                 Membership::Waits
             };
-            SavedNode { state, port: None, hash_rate: self.edits.hash_rates.get(&index).copied() }
+            SavedNode { state, port: None, hash_rate: self.miners.lasting_rate(index, &self.in_force) }
         };
         SavedNetwork {
             nodes: (0..self.count).map(node).collect(),
@@ -45,7 +45,9 @@ impl FaultScheduler {
                     self.actions.push(Action::Removed(index));
                 }
             }
-            self.edits.hash_rates.extend(node.hash_rate.map(|rate| (index, rate)));
+            if let Some(rate) = node.hash_rate {
+                self.miners.start_with(index, rate);
+            }
         }
 
         for &(from, to) in &network.added_links {

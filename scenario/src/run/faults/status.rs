@@ -1,9 +1,10 @@
 //! What the dashboard shows of the fault scheduler.
 
-use super::{ActiveFault, FaultScheduler};
+use super::FaultScheduler;
+use super::in_force::{Effect, Ending, Entry, MinerSetting};
 use crate::preset::{Fault, TimelineEntry};
 use crate::state::LinkLine;
-use crate::state::model::{self, FaultKind, TimelineLine};
+use crate::state::model::{self, EntryId, FaultKind, Misconduct, TimelineLine, Undoable};
 use crate::topology::lowest_reachable;
 use crate::values::format::{exact, truncate};
 use crate::values::{LinkChange, format_duration};
@@ -24,39 +25,78 @@ fn link_kind(change: &LinkChange) -> FaultKind {
 
 impl FaultScheduler {
     pub fn faults(&self) -> Vec<model::FaultLine> {
-        let line = |active: &ActiveFault| {
-            let entry = &active.entry;
-            let (kind, nodes) = match &entry.fault.kind {
-                Fault::Kill(nodes) => (FaultKind::Kill, vec![nodes]),
-                Fault::Pause(nodes) => (FaultKind::Pause, vec![nodes]),
-                Fault::Partition { groups } => (FaultKind::Partition, groups.iter().collect()),
-                Fault::Link { from, to, change, .. } if change.cut == Some(true) => (FaultKind::Cut, vec![from, to]),
-                Fault::Link { change, .. } => (link_kind(change), Vec::new()),
-                _ => (FaultKind::Other, Vec::new()),
-            };
-            let nodes: BTreeSet<u32> = nodes.into_iter().flat_map(|nodes| nodes.iter(self.count)).collect();
-            let nodes = nodes.into_iter().filter(|node| !active.released.contains(node));
-            model::FaultLine {
-                number: active.number,
-                kind,
-                nodes: nodes.collect(),
-                text: entry.fault.kind.named(&self.names),
-                preset: active.preset.clone(),
-                since: entry.at,
-                until: entry.end(),
-            }
+        self.in_force.iter().filter_map(|entry| self.fault_line(entry)).collect()
+    }
+
+    fn fault_line(&self, entry: &Entry) -> Option<model::FaultLine> {
+        let listing = entry.listing.as_ref()?;
+        let (kind, selections) = match entry.fault() {
+            Some(Fault::Kill(nodes)) => (FaultKind::Kill, vec![nodes]),
+            Some(Fault::Pause(nodes)) => (FaultKind::Pause, vec![nodes]),
+            Some(Fault::Partition { groups }) => (FaultKind::Partition, groups.iter().collect()),
+            Some(Fault::Link { from, to, change, .. }) if change.cut == Some(true) => (FaultKind::Cut, vec![from, to]),
+            Some(Fault::Link { change, .. }) => (link_kind(change), Vec::new()),
+            _ => (FaultKind::Other, Vec::new()),
         };
-        let mut lines: Vec<_> = self.active.iter().map(line).chain(self.intervention_lines()).collect();
-        lines.shared_sort_by_key(|line| line.number);
-        lines
+
+        let mut nodes: BTreeSet<u32> = selections.into_iter().flat_map(|nodes| nodes.iter(self.count)).collect();
+        nodes.extend(entry.culprit());
+        if let Effect::Fault { released, .. } = &entry.effect {
+            nodes.retain(|node| !released.contains(node));
+        }
+
+        Some(model::FaultLine {
+            number: listing.number,
+            kind,
+            nodes: nodes.into_iter().collect(),
+            // The members of a class can change their names.
+            text: entry.fault().map_or_else(|| entry.text.clone(), |fault| fault.named(&self.names)),
+            preset: listing.preset.clone(),
+            since: entry.since,
+            until: entry.until,
+        })
+    }
+
+    /// Identifies the [`next_undo`](Self::next_undo), without the cost of its words.
+    pub(in crate::run) fn next_undo_id(&self) -> Option<EntryId> {
+        Some(self.in_force.next_undo()?.id)
+    }
+
+    /// What the user would undo next.
+    pub(in crate::run) fn next_undo(&self) -> Option<Undoable> {
+        let entry = self.in_force.next_undo()?;
+        let id = Some(entry.id);
+        let name = match &entry.effect {
+            Effect::Fault { .. } if entry.ending == Ending::Nothing => {
+                return Some(Undoable { id, ..Undoable::from(&self.fault_line(entry)?) });
+            }
+            Effect::Fault { .. } => "slow link",
+            Effect::Misconduct { how: Misconduct::Spam, .. } => "spam",
+            Effect::Misconduct { .. } => "misbehavior",
+            Effect::DoubleSpend { .. } => "double spend",
+            Effect::Mining(settings) => match settings.first() {
+                Some((_, MinerSetting::Switch(true))) => "mining on",
+                Some((_, MinerSetting::Switch(false))) => "mining off",
+                _ => "hash power",
+            },
+            Effect::Link { exists: true, .. } => "link",
+            Effect::Link { exists: false, .. } => "unlink",
+            Effect::Payments(true) => "payments on",
+            Effect::Payments(false) => "payments off",
+        };
+        Some(Undoable { id, fault: entry.number(), name: name.to_owned(), text: entry.text.clone() })
+    }
+
+    pub(in crate::run) const fn mines_on_request(&self) -> bool {
+        self.edits.mines_on_request
     }
 
     /// Why a killed node is down.
     pub fn kill_reason(&self, node: u32) -> String {
-        let kills = |active: &&ActiveFault| matches!(&active.entry.fault.kind, Fault::Kill(nodes) if nodes.contains(node));
-        match self.active.iter().rev().find(kills) {
-            Some(active) if active.manual_index.is_some() => format!("killed manually (fault #{})", active.number),
-            Some(active) => format!("killed by the scenario (fault #{})", active.number),
+        let kill = self.in_force.iter().rfind(|entry| matches!(entry.fault(), Some(Fault::Kill(nodes)) if nodes.contains(node)));
+        match kill.zip(kill.and_then(Entry::number)) {
+            Some((kill, number)) if kill.is_users => format!("killed manually (fault #{number})"),
+            Some((_, number)) => format!("killed by the scenario (fault #{number})"),
             None => "killed by a fault".to_owned(),
         }
     }

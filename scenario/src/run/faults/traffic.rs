@@ -1,7 +1,7 @@
 //! The traffic of a preset as actions, each at its time.
 
-use crate::preset::Plan;
 use crate::preset::traffic::{payments, publications};
+use crate::preset::{Plan, TrafficRate};
 use crate::run::backend::{Action, NodeAction};
 use rumormill_node::proto::Command;
 use std::iter::Peekable;
@@ -10,6 +10,9 @@ use std::time::Duration;
 /// Protocol and name of the published messages.
 const TOPIC: &str = "traffic";
 const KIND: &str = "message";
+
+/// Payments per second that the user can start in a preset that has none.
+const REQUESTED_PAYMENTS: f64 = 1.0;
 
 /// Actions of one kind, each with the time since the one before it.
 struct Flow {
@@ -20,9 +23,7 @@ struct Flow {
 
 impl Flow {
     fn new(actions: impl Iterator<Item = (Duration, Action)> + 'static) -> Self {
-        let mut flow = Self { actions: (Box::new(actions) as Box<dyn Iterator<Item = _>>).peekable(), next: None };
-        flow.schedule(Duration::ZERO);
-        flow
+        Self { actions: (Box::new(actions) as Box<dyn Iterator<Item = _>>).peekable(), next: None }
     }
 
     /// The next action follows at its distance from `last`.
@@ -31,25 +32,46 @@ impl Flow {
     }
 }
 
-pub(super) struct Traffic(Vec<Flow>);
+pub(super) struct Traffic {
+    payments: Flow,
+    messages: Flow,
+    /// Whether there are payments while no entry in force says otherwise.
+    pub pays_by_default: bool,
+}
 
 impl Traffic {
     pub(super) fn new(plan: &Plan) -> Self {
-        let payments = payments(plan.seed, plan.count, &plan.traffic).map(|payment| (payment.gap, Action::Transfer(payment)));
-        let messages = publications(plan.seed, plan.count, &plan.traffic).map(|message| {
+        let pays_by_default = plan.traffic.transactions_per_second > 0.0;
+        let transactions_per_second = if pays_by_default { plan.traffic.transactions_per_second } else { REQUESTED_PAYMENTS };
+        let rate = TrafficRate { transactions_per_second, ..plan.traffic.clone() };
+
+        let payments = payments(plan.seed, plan.count, &rate).map(|payment| (payment.gap, Action::Transfer(payment)));
+        let messages = publications(plan.seed, plan.count, &rate).map(|message| {
             let publish = Command::Publish { topic: TOPIC.to_owned(), kind: KIND.to_owned(), data: message.data };
             (message.gap, Action::Control(message.from, NodeAction::Command(publish)))
         });
-        Self(vec![Flow::new(payments), Flow::new(messages)])
+
+        let mut traffic = Self { payments: Flow::new(payments), messages: Flow::new(messages), pays_by_default };
+        traffic.resume(Duration::ZERO, pays_by_default);
+        traffic
+    }
+
+    const fn flows(&mut self) -> [&mut Flow; 2] {
+        [&mut self.payments, &mut self.messages]
+    }
+
+    /// Whether any node can pay another.
+    pub(super) fn has_payments(&mut self) -> bool {
+        self.payments.actions.peek().is_some()
     }
 
     pub(super) fn next_due(&self) -> Option<Duration> {
-        self.0.iter().filter_map(|flow| flow.next).min()
+        [self.payments.next, self.messages.next].into_iter().flatten().min()
     }
 
     /// The next action of each kind that is due.
     pub(super) fn take_due(&mut self, now: Duration) -> impl Iterator<Item = Action> {
-        self.0.iter_mut().filter_map(move |flow| {
+        self.flows().into_iter().filter_map(move |flow| {
             let due = flow.next.filter(|due| *due <= now)?;
             let (_, action) = flow.actions.next()?;
             flow.schedule(due);
@@ -58,7 +80,7 @@ impl Traffic {
     }
 
     pub(super) fn skip_to(&mut self, now: Duration) {
-        for flow in &mut self.0 {
+        for flow in self.flows() {
             if flow.next.is_some_and(|due| due < now) {
                 flow.schedule(now);
             }
@@ -66,10 +88,19 @@ impl Traffic {
     }
 
     pub(super) fn pause(&mut self) {
-        self.0.iter_mut().for_each(|flow| flow.next = None);
+        for flow in self.flows() {
+            flow.next = None;
+        }
     }
 
-    pub(super) fn resume(&mut self, now: Duration) {
-        self.0.iter_mut().filter(|flow| flow.next.is_none()).for_each(|flow| flow.schedule(now));
+    pub(super) fn resume(&mut self, now: Duration, with_payments: bool) {
+        for flow in self.flows() {
+            if flow.next.is_none() {
+                flow.schedule(now);
+            }
+        }
+        if !with_payments {
+            self.payments.next = None;
+        }
     }
 }

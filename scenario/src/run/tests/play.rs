@@ -291,14 +291,13 @@ fn undo_takes_back_changes_and_faults_in_reverse_order() {
     }
     game.wait(SECOND);
 
-    let answers: Vec<String> = (0..7).map(|_| game.send(RunCommand::UndoLatest)).collect();
+    let answers: Vec<String> = (0..6).map(|_| game.send(RunCommand::UndoLatest)).collect();
     let expected = [
-        "can't undo that: a message that is out stays out, but changes nothing. Undo again for what came before",
-        "undid the last change: all nodes have their earlier hash power",
-        "undid the last change: link n0 and n1",
-        "undid the last change: unlink n0 and n4",
+        "undid the last change: all miners stop mining",
+        "undid the last change: unlink n0 and n1",
+        "undid the last change: link n0 and n4",
         "undid fault #1: kill n6",
-        "undid the last change: n1 has its earlier hash power",
+        "undid the last change: n1 gets 50% of the hash power",
         "no fault is active: there is nothing to undo",
     ];
     assert_eq!(answers, expected);

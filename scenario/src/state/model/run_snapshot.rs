@@ -1,6 +1,6 @@
 //! A snapshot with the facts that it can't gain.
 
-use super::{Past, Snapshot, SyncDetails};
+use super::{HostStatus, Past, Snapshot, SyncDetails};
 use std::collections::BTreeMap;
 use std::ops::Deref;
 use std::sync::Arc;
@@ -14,6 +14,8 @@ pub struct RunSnapshot {
     pub sync_details: Arc<BTreeMap<u32, SyncDetails>>,
     /// One for each network.
     pub pasts: Arc<[Past]>,
+    #[doc(hidden)]
+    pub host: Arc<HostStatus>,
 }
 
 impl Deref for RunSnapshot {
@@ -27,6 +29,6 @@ impl Deref for RunSnapshot {
 /// Without the further facts.
 impl From<Arc<Snapshot>> for RunSnapshot {
     fn from(snapshot: Arc<Snapshot>) -> Self {
-        Self { snapshot, sync_details: Arc::default(), pasts: Arc::default() }
+        Self { snapshot, sync_details: Arc::default(), pasts: Arc::default(), host: Arc::default() }
     }
 }

@@ -182,7 +182,7 @@ pub enum RunEvent {
     Network { node: u32, name: String },
     /// A watched node cannot be reached, but its data directory can. The journal ends with its stop, its crash or its silence.
     Offline { node: u32, id: NodeId, address: SocketAddr, incidents: Vec<Incident> },
-    /// A single node has started or stopped its small payments to its peers.
+    /// A single node or a cluster has started or stopped its automatic payments.
     SamplePayments { is_on: bool },
     /// Messages between a node and a peer. They can be private, so subscribers never get them.
     Captured(Captured),

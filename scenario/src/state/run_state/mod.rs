@@ -10,7 +10,7 @@ use crate::limits::{MAX_PAYMENT, MAX_SAMPLE_PAYMENT};
 use crate::preset::Stage;
 use crate::state::diagnosis::{History, diagnose};
 use crate::state::fold::{Fold, Novelty};
-use crate::state::model::{Clock, LogLevel, Past, RunKind, RunSnapshot, Snapshot};
+use crate::state::model::{Clock, HostReport, HostStatus, LogLevel, Past, RunKind, RunSnapshot, Snapshot};
 use crate::state::records::{Incident, Record, RunInfo};
 use crate::state::topics::journal::Journal;
 use crate::state::topics::log::{LogEntry, is_users_payment};
@@ -38,6 +38,7 @@ pub struct RunState {
     echoes: Echoes,
     routine: Routine,
     networks: Networks,
+    host: Arc<HostStatus>,
 }
 
 impl RunState {
@@ -69,6 +70,12 @@ impl RunState {
             Record::Event(event) => self.observe(event),
             Record::Control { at, control } => self.apply(*at, control),
         }
+    }
+
+    /// Call it after the records that came before the report, so that a snapshot with a receipt also lists its fault.
+    #[doc(hidden)]
+    pub fn report(&mut self, report: HostReport) {
+        Arc::make_mut(&mut self.host).update(report);
     }
 
     /// Handles an event of a node.
@@ -227,7 +234,7 @@ impl RunState {
             }
         }
         let pasts = self.pasts(&snapshot, now).into();
-        RunSnapshot { snapshot, sync_details: Arc::new(sync_details), pasts }
+        RunSnapshot { snapshot, sync_details: Arc::new(sync_details), pasts, host: Arc::clone(&self.host) }
     }
 
     /// The past of the network that this state has itself.

@@ -192,9 +192,9 @@ fn restart_ends_the_kill_of_a_node() {
         scheduler.actions,
         [Action::Control(1, NodeAction::Kill), Action::Control(2, NodeAction::Kill), Action::Control(1, NodeAction::Start)]
     );
-    assert_eq!(scheduler.active.len(), 1, "n2 is still down");
+    assert_eq!(scheduler.faults().len(), 1, "n2 is still down");
     scheduler.inject(3 * S, Fault::Restart(nodes([2])), None).unwrap();
-    assert!(scheduler.active.is_empty());
+    assert!(scheduler.faults().is_empty());
     scheduler.actions.clear();
     scheduler.inject(4 * S, Fault::Restart(nodes([2])), None).unwrap();
     assert_eq!(

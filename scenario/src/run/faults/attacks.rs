@@ -1,0 +1,130 @@
+//! Turns an honest node into an adversary for a while.
+
+use super::FaultScheduler;
+use super::in_force::{Effect, Ending};
+use crate::limits::{MAX_HASH_POWER, MAX_MISCONDUCT};
+use crate::preset::{DoubleSpend, Fault, TimedFault};
+use crate::run::backend::{Action, NodeOrder};
+use crate::state::model::{Answer, Began, Misconduct, Receipt, Refusal};
+use crate::values::format_duration;
+use std::time::Duration;
+
+/// The longest that an attacker keeps its borrowed hash power, unless its chain is slow: see [`RACE_BLOCKS`].
+const RACE_TIME: Duration = Duration::from_secs(180);
+/// Block times that a race gets beyond the confirmations that the victim waits for.
+const RACE_BLOCKS: u32 = 30;
+
+impl FaultScheduler {
+    /// # Errors
+    /// A message for the user, unless the node is honest and can take an order.
+    fn check_honest(&self, node: u32) -> Result<(), String> {
+        self.check(&Fault::Pause(node.into()))?;
+
+        let name = self.names.of(node);
+        if self.edits.adversaries.contains(&node) {
+            return Err(format!("{name} is already an adversary: choose an honest node"));
+        }
+        if let Some(attack) = self.in_force.iter().find(|entry| entry.culprit() == Some(node)) {
+            return Err(match attack.number() {
+                Some(number) => format!("{name} is already misbehaving: undo fault #{number} first"),
+                None => format!("{name} is in the middle of a double spend: wait until that is over"),
+            });
+        }
+        if !self.is_responsive(node) {
+            return Err(format!("{name} is paused: resume it first"));
+        }
+        Ok(())
+    }
+
+    /// # Errors
+    /// Why a node can't misbehave in this way.
+    pub(in crate::run) fn check_misconduct(&self, node: u32, how: Misconduct, duration: Duration) -> Result<(), Refusal> {
+        if duration.is_zero() {
+            return Err("the duration is 0: a node needs some time to misbehave".to_owned().into());
+        }
+        if how == Misconduct::InvalidBlocks && !self.edits.mines_on_request {
+            return Err(Refusal::NEEDS_PROOF_OF_WORK);
+        }
+        Ok(self.check_honest(node)?)
+    }
+
+    pub(super) fn misbehave(&mut self, at: Duration, node: u32, how: Misconduct, duration: Duration) -> Answer {
+        self.check_misconduct(node, how, duration)?;
+
+        let text = format!("{} {}", self.names.of(node), how.action());
+        let lasts = duration.min(MAX_MISCONDUCT);
+        self.add_fault(at, Effect::Misconduct { node, how }, text.clone(), true).until = Some(at + lasts);
+        self.update_conduct(node);
+        self.omitted.insert("the misbehavior of nodes");
+
+        let fault = self.last_number;
+        let limit = if duration > lasts { " (the limit)" } else { "" };
+        let text = format!("fault #{fault}: {text} for {}{limit}", format_duration(lasts));
+        Ok(Receipt { text, began: Began::Misconduct { fault, node, how } })
+    }
+
+    /// Tells a node how to behave with the entries in force. It gives up any double spend.
+    pub(super) fn update_conduct(&mut self, node: u32) {
+        self.orders.push((node, NodeOrder::Conduct(self.in_force.misconduct(node))));
+    }
+
+    /// With a `share` of the hash power to borrow, the attack is a fault that has a time limit.
+    pub(super) fn double_spend(&mut self, at: Duration, attacker: u32, attempt: DoubleSpend, share: Option<u32>) -> Answer {
+        let attack = Fault::DoubleSpend { attacker, attempt };
+        let Some(share) = share else { return self.begin(at, attack, None) };
+        self.check_attacker(attacker, attempt)?;
+
+        let mut power = String::new();
+        let mut loan = None;
+        if self.edits.has_proof_of_work {
+            let share = share.clamp(1, MAX_HASH_POWER);
+            let hash_power = Fault::HashPower { share, node: attacker };
+            power = format!("; {} until it ends", hash_power.named(&self.names));
+            loan = Some(self.rate_for_share(attacker, share));
+            self.note_manual(at, hash_power);
+        }
+
+        let text = attack.named(&self.names);
+        let blocks = self.edits.block_time.saturating_mul(attempt.confirmations.saturating_add(RACE_BLOCKS));
+        let entry = self.add_fault(at, Effect::DoubleSpend { attacker, loan }, text, true);
+        entry.until = Some(at.saturating_add(RACE_TIME.max(blocks)));
+        entry.ending = Ending::Race { has_begun: false };
+        self.apply_hash_rate(attacker);
+
+        let fault = self.last_number;
+        let receipt = self.begin_manual(at, TimedFault { kind: attack, duration: None });
+        let began = Began::DoubleSpend { fault: Some(fault), attacker, attempt, since: at };
+        Ok(Receipt { text: format!("fault #{fault}: {}{power}", receipt.text), began })
+    }
+
+    /// Whether a node can attack once it has borrowed hash power.
+    fn check_attacker(&self, attacker: u32, attempt: DoubleSpend) -> Result<(), String> {
+        self.check_honest(attacker)?;
+        if !self.edits.has_proof_of_work {
+            // There is nothing to borrow.
+            return self.check(&Fault::DoubleSpend { attacker, attempt });
+        }
+
+        self.check(&Fault::Pay { amount: attempt.amount, from: attacker, to: attempt.victim, fee: 0 })?;
+        if self.other_hash_rate(attacker) == 0 {
+            return Err("no other node mines, so nobody would confirm the payment: start a miner first".to_owned());
+        }
+        Ok(())
+    }
+
+    /// Has a node begin a double spend, which is in force until it is decided.
+    pub(super) fn begin_race(&mut self, at: Duration, attacker: u32, attempt: DoubleSpend, is_users: bool) -> Began {
+        self.actions.push(Action::DoubleSpend(attacker, attempt));
+
+        let can_begin = self.is_running(attacker) && !self.edits.adversaries.contains(&attacker);
+        if !can_begin || self.in_force.double_spend(attacker).is_some() {
+            return Began::Nothing;
+        }
+
+        let text = Fault::DoubleSpend { attacker, attempt }.named(&self.names);
+        let entry = self.in_force.add(at, Effect::DoubleSpend { attacker, loan: None }, text);
+        entry.is_users = is_users;
+        entry.ending = Ending::Race { has_begun: false };
+        Began::DoubleSpend { fault: None, attacker, attempt, since: at }
+    }
+}

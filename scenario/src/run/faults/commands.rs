@@ -1,0 +1,133 @@
+//! The user's commands that begin or end something. Each one is checked in full before it changes anything.
+
+use super::FaultScheduler;
+use super::in_force::{Effect, Ending, Entry};
+use crate::preset::{Fault, TimedFault};
+use crate::run::backend::Action;
+use crate::state::model::{Answer, Began, HostCommand, Receipt, Refusal};
+use crate::values::{LinkChange, Selection};
+use std::time::Duration;
+
+/// The latest changes that can be undone. Earlier ones become permanent.
+const MAX_CHANGES: usize = 100;
+/// The longest that a newcomer's links stay slow.
+const SLOW_START: Duration = Duration::from_secs(60);
+
+impl FaultScheduler {
+    pub(crate) fn perform(&mut self, at: Duration, command: &HostCommand) -> Answer {
+        match *command {
+            HostCommand::Inject(ref fault) => self.begin(at, fault.kind.clone(), fault.duration),
+            HostCommand::Mine { node, blocks } => self.begin(at, Fault::Mine { blocks, node }, None),
+            HostCommand::Misbehave { node, how, duration } => self.misbehave(at, node, how, duration),
+            HostCommand::DoubleSpend { attacker, attempt, share } => self.double_spend(at, attacker, attempt, share),
+            HostCommand::Add { node, ref to, bandwidth } => self.add_node(at, node.unwrap_or(self.count), to, bandwidth),
+            HostCommand::Mining { node, is_on, rate } => self.set_mining(at, node, is_on, rate),
+            HostCommand::ToggleTraffic => self.toggle_payments(at),
+
+            HostCommand::Resume(node) => Ok(recovery(self.resume(at, node)?)),
+            HostCommand::Behave(node) => Ok(recovery(self.reform(at, node)?)),
+            HostCommand::Undo(number) => Ok(recovery(self.undo(at, number)?)),
+            HostCommand::UndoLatest(offered) => Ok(recovery(self.undo_latest(at, offered)?)),
+            HostCommand::ClearFaults => Ok(recovery(match self.undo_all(at) {
+                1 => "undid the only fault".to_owned(),
+                count => format!("undid all {count} faults"),
+            })),
+
+            _ => Err(Refusal::Unsupported("a cluster cannot do that")),
+        }
+    }
+
+    /// Injects a manual fault, with its values capped at the limits of presets. Returns a description of what was done, which names
+    /// the limits that were exceeded.
+    ///
+    /// # Errors
+    /// A message for the user if it would have no effect.
+    pub fn inject(&mut self, elapsed: Duration, fault: Fault, duration: Option<Duration>) -> Result<String, String> {
+        let receipt = self.begin(elapsed, fault, duration).map_err(|refusal| refusal.to_string())?;
+        Ok(receipt.text)
+    }
+
+    /// Begins one of the faults that a preset can have.
+    pub(super) fn begin(&mut self, at: Duration, kind: Fault, duration: Option<Duration>) -> Answer {
+        self.check(&kind)?;
+        if kind.is_edit() && duration.is_some() {
+            return Err("this fault cannot be undone: omit its duration".to_owned().into());
+        }
+
+        if let Fault::Connect { from, to } | Fault::Unlink { from, to } = kind {
+            let exists = matches!(kind, Fault::Connect { .. });
+            if exists != self.linked.contains(&(from, to)) {
+                self.add_change(at, Effect::Link { from, to, exists }, kind.named(&self.names));
+            }
+        }
+        Ok(self.begin_manual(at, TimedFault { kind, duration }))
+    }
+
+    /// Puts a lasting change of the user's in force.
+    pub(super) fn add_change(&mut self, at: Duration, effect: Effect, text: String) {
+        self.in_force.add(at, effect, text);
+
+        let Some(&Entry { id: oldest, .. }) = self.in_force.iter().filter(|entry| entry.is_lasting()).nth_back(MAX_CHANGES)
+        else {
+            return;
+        };
+        for entry in self.in_force.remove(&mut |entry| entry.id == oldest) {
+            match entry.effect {
+                Effect::Mining(settings) => {
+                    for (node, setting) in settings {
+                        self.miners.settle(node, setting);
+                    }
+                }
+                Effect::Payments(is_on) => self.traffic.pays_by_default = is_on,
+                _ => {}
+            }
+        }
+    }
+
+    /// With a `bandwidth`, each of the others can send the node only so many bytes a second until it has caught up.
+    fn add_node(&mut self, at: Duration, node: u32, to: &Selection, bandwidth: Option<u64>) -> Answer {
+        let mut receipt = self.begin(at, Fault::Add { node, to: to.clone() }, None)?;
+        let Some(bandwidth) = bandwidth else { return Ok(receipt) };
+
+        let change = LinkChange::bandwidth(bandwidth);
+        let slow_links = Fault::Link { change, from: Selection::All, to: node.into(), one_way: true };
+        if self.begin(at, slow_links, Some(SLOW_START)).is_ok()
+            && let Some(entry) = self.in_force.iter_mut().next_back()
+        {
+            entry.ending = Ending::CatchUp(node);
+            receipt.text.push_str("; its links are slow until it has caught up");
+
+            // On sockets, the download could be over before its links are slow.
+            let dials: Vec<Action> = self.actions.extract_if(.., |action| matches!(action, Action::Connect(..))).collect();
+            self.actions.extend(dials);
+        }
+        Ok(receipt)
+    }
+
+    fn toggle_payments(&mut self, at: Duration) -> Answer {
+        if !self.traffic.has_payments() {
+            return Err(Refusal::Unsupported("automatic payments need a preset with at least two nodes"));
+        }
+
+        let is_on = !self.sends_payments();
+        let text = if is_on { "automatic payments start" } else { "automatic payments stop" };
+        self.add_change(at, Effect::Payments(is_on), text.to_owned());
+        self.update_payments(at);
+        self.omitted.insert("the starts and stops of automatic payments");
+        Ok(Receipt::plain(text))
+    }
+
+    pub(in crate::run) fn sends_payments(&self) -> bool {
+        self.in_force.payments().unwrap_or(self.traffic.pays_by_default)
+    }
+
+    pub(super) fn update_payments(&mut self, at: Duration) {
+        if !self.is_in_grace_period {
+            self.traffic.resume(at, self.sends_payments());
+        }
+    }
+}
+
+const fn recovery(text: String) -> Receipt {
+    Receipt { text, began: Began::Recovery }
+}
