@@ -13,7 +13,7 @@ use rumormill_node::chain::ChainSpec;
 use rumormill_node::net::Workers;
 use rumormill_node::proto::{Config, EventSink};
 use rumormill_scenario::class::{Aggregator, Class, ClassReport, Collector, Members};
-use rumormill_scenario::state::model::{Abilities, HostCommand, LogLevel, RunKind};
+use rumormill_scenario::state::model::{Abilities, HostCommand, HostReport, LogLevel, RunKind};
 use rumormill_scenario::state::{Record, RunEvent, RunInfo, tee};
 use rumormill_scenario::system_time;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr, UdpSocket};
@@ -128,6 +128,7 @@ impl Teacher {
         for control in self.class.update(&snapshot, system_time()) {
             self.outputs.control(control);
         }
+        self.outputs.report(HostReport::NextUndo(self.class.next_undo()));
 
         if let Some(places) = self.class.ranking(&snapshot, &self.node).await
             && snapshot.ranking.as_ref() != Some(&places)

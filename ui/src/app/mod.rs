@@ -44,7 +44,7 @@ use notices::Notices;
 use options::Options;
 use ratatui::layout::Rect;
 use rumormill_scenario::preset::gallery::Choice;
-use rumormill_scenario::state::model::{HostCommand, RunSnapshot, Snapshot};
+use rumormill_scenario::state::model::{HostCommand, HostStatus, RunSnapshot, Snapshot};
 use std::sync::Arc;
 use std::time::Duration;
 use story::Story;
@@ -70,6 +70,8 @@ pub struct App {
     story: Story,
     failures: Failures,
     listener: Listener,
+    /// How many of the host's answers have been taken.
+    answer_count: usize,
 
     /// The areas of the last frame that react to the mouse.
     hits: Vec<(Rect, Hit)>,
@@ -119,12 +121,22 @@ impl App {
 
     /// Shows a newer snapshot, or keeps it until the screen is unfrozen. Returns whether the screen changes.
     pub fn set_run_snapshot(&mut self, snapshot: RunSnapshot) -> bool {
+        self.take_answers(&snapshot.host);
         let Some(snapshot) = self.playback.receive(snapshot) else { return false };
         self.show(snapshot);
         true
     }
 
-    fn show(&mut self, RunSnapshot { snapshot, sync_details, pasts, .. }: RunSnapshot) {
+    fn take_answers(&mut self, host: &HostStatus) {
+        for answer in host.answers_after(self.answer_count) {
+            self.notices.show_answer(answer);
+            self.ui.on_answer(answer);
+        }
+        self.answer_count = host.answer_count;
+    }
+
+    fn show(&mut self, RunSnapshot { snapshot, sync_details, pasts, host, .. }: RunSnapshot) {
+        self.ui.host_status = host;
         self.ui.pasts = pasts;
         self.ui.sync_details = sync_details;
         let is_first = self.ui.snapshot.nodes.is_empty();

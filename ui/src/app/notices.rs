@@ -3,7 +3,7 @@
 //! Their time is counted in snapshots, of which there are four a second, regardless of the run's speed.
 
 use crate::state::UiState;
-use rumormill_scenario::state::model::{HostCommand, Snapshot};
+use rumormill_scenario::state::model::{Answer, HostCommand, Snapshot, answer_text};
 
 /// For a notice and for the meaning of the selection: six seconds.
 const NOTICE_SNAPSHOTS: u8 = 24;
@@ -25,6 +25,8 @@ pub(super) struct Notices {
     pub message: Option<String>,
     /// The user has changed the run, and has not seen the result yet.
     awaits_notice: bool,
+    /// The host's answer to the user's command. While it is shown, no other notice takes its place.
+    answer: Option<String>,
     notice_left: u8,
     description_left: u8,
     explanation_left: u8,
@@ -33,7 +35,10 @@ pub(super) struct Notices {
 impl Notices {
     /// Counts a snapshot that is about to replace the one in `ui`.
     pub(super) fn age(&mut self, ui: &UiState, next: &Snapshot) {
-        if next.notice == ui.snapshot.notice {
+        if self.notice_left == 0 {
+            self.answer = None;
+        }
+        if next.notice == ui.snapshot.notice || self.answer.is_some() {
             self.notice_left = self.notice_left.saturating_sub(1);
         } else {
             // On a stage, the notes tell of the story's faults, and the user's own action has the line while it is followed.
@@ -73,9 +78,18 @@ impl Notices {
         }
     }
 
-    /// The run answers a command with a notice, unless that only concerns its pace.
-    pub(super) const fn await_result(&mut self, command: &HostCommand) {
+    pub(super) fn show_answer(&mut self, answer: &Answer) {
+        self.answer = Some(answer_text(answer));
+        self.awaits_notice = false;
+        self.notice_left = NOTICE_SNAPSHOTS;
+    }
+
+    /// A replay or another program answers only with a notice. One about the pace isn't worth the line.
+    pub(super) fn await_result(&mut self, command: &HostCommand) {
         use HostCommand::{Slide, Speed, TogglePause};
+        if self.answer.take().is_some() {
+            self.notice_left = 0;
+        }
         self.awaits_notice = !matches!(command, TogglePause | Speed(_) | Slide(_));
     }
 
@@ -92,13 +106,12 @@ impl Notices {
         });
     }
 
-    /// The message, or else the notice of the run.
+    /// The message, the answer, or else the notice of the run.
     pub(super) fn line<'a>(&'a self, snapshot: &'a Snapshot) -> Option<&'a str> {
-        match (&self.message, &snapshot.notice) {
-            (Some(message), _) => Some(message),
-            (None, Some((_, notice))) if self.notice_left > 0 => Some(notice),
-            (None, _) => None,
+        if self.message.is_some() || self.notice_left == 0 {
+            return self.message.as_deref();
         }
+        self.answer.as_deref().or_else(|| Some(&snapshot.notice.as_ref()?.1))
     }
 
     pub(super) const fn describe(&mut self) {

@@ -158,7 +158,7 @@ const COMMANDS: &[Command] = &[
     }),
     command("undo", "[FAULT]", Requires::Faults, "undoes your last action, or the fault with a number", |arguments| {
         match arguments.take(Kind::Number, |text, _| text.trim_start_matches('#').parse().ok()) {
-            None => send(HostCommand::UndoLatest(None)),
+            None => send(arguments.ui.undo_command()),
             number => send(HostCommand::Undo(number)),
         }
     }),

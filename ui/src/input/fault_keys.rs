@@ -57,7 +57,7 @@ pub(crate) fn outcome(action: Action, ui: &UiState, link: Result<Option<u32>, St
         Action::Latency => change_link("Latency on", LinkChange::latency(Duration::from_millis(200))),
         Action::Loss => change_link("Loss on", LinkChange::loss(200_000)),
         Action::Bandwidth => change_link("Bandwidth of", LinkChange::bandwidth(50_000)),
-        Action::Undo => Outcome::Send(HostCommand::UndoLatest(None)),
+        Action::Undo => Outcome::Send(ui.undo_command()),
         Action::UndoSelected | Action::ClearFaults if snapshot.faults.is_empty() => {
             Outcome::Rejected("there is no fault to undo".to_owned())
         }

@@ -119,7 +119,7 @@ impl KeyBinding {
 /// Some terminals send the code of Ctrl-H for Backspace.
 const BACKSPACE: &[Key] = &[key(KeyCode::Backspace), ctrl('h')];
 
-const REFORM: &str = "Its bans are lifted. Watch it reconnect and catch up.";
+const REFORM: &str = "Its peers pardon it. Watch it reconnect and catch up.";
 
 /// Views with a selected node whose links can be changed.
 const FAULT_VIEWS: &[ViewId] = &[ViewId::Cluster, ViewId::Node, ViewId::Peers];
@@ -266,8 +266,8 @@ static TABLE: &[KeyBinding] = &[
     payment(Action::CancelPayment, "cancel", &[ch('c')]).help("Cancels the selected payment"),
     hint(Action::Traffic, "traffic", &[ch('T')])
         .requires(Requires::Traffic)
-        .help("Toggles a single node's generated payments")
-        .menu(Act, "Start small payments", "Watch them go out to the peers, and fill the blocks.")
+        .help("Starts or stops the automatic payments")
+        .menu(Act, "Start small payments", "Watch them spread, and fill the blocks.")
         .or("Stop small payments", "Watch the blocks get emptier."),
     peer(Action::Connect, "connect", &[ch('a')]).help("Connects to an address").menu(
         Peer,
@@ -410,8 +410,8 @@ static TABLE: &[KeyBinding] = &[
     hint(Action::UndoSelected, "undo this", &[ch('U')]).faults(&[ViewId::Faults]).help("Undoes the selected fault"),
     hint(Action::Undo, "undo", &[ch('u')])
         .faults(&[ViewId::Cluster, ViewId::Node, ViewId::Peers, ViewId::Faults])
-        .help("Undoes the last fault, misbehavior, link or change of hash power, or says how to get back")
-        .menu(Act, "Undo the last action", "Watch the network recover. If it can't be undone, you are told how to get back."),
+        .help("Undoes the last fault or change that can be undone. The footer names it")
+        .menu(Act, "Undo the last action", "Watch the network recover."),
     hint(Action::ClearFaults, "clear all", &[ch('C')]).faults(&[ViewId::Faults]).help("Undoes all faults"),
     hint(Action::SavePreset, "save as preset", &[ch('e')])
         .views(&[ViewId::Faults])

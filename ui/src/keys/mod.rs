@@ -52,7 +52,7 @@ pub(crate) enum Action {
     /// Replaces the selected payment by one with a higher fee.
     Bump,
     CancelPayment,
-    /// Starts or stops small payments to the peers.
+    /// Starts or stops the automatic payments.
     Traffic,
     Topology,
     Ranking,
@@ -276,8 +276,9 @@ impl Requires {
             Self::Miners if snapshot.ranking.is_some() => "in a class, pause a member to stop its mining",
             Self::Faults | Self::Cluster if snapshot.controls.peers => "only in a cluster or a class (watch --listen)",
             Self::Faults | Self::Cluster | Self::Peers | Self::Miners => "this run is read-only (--readonly)",
+            Self::Traffic if !snapshot.controls.peers => "this run is read-only (--readonly)",
             Self::Pause | Self::Step | Self::Speed => "only with --engine simulation, or in a replay",
-            Self::Traffic => "only on the dashboard of `rumormill node`",
+            Self::Traffic => "only on the dashboard of `rumormill node` or `rumormill cluster`",
             Self::SingleNode => "only in Peers",
             Self::Replay => "only in a replay",
             Self::Class | Self::Members => "only in a class (watch --listen)",

@@ -55,8 +55,8 @@ pub(crate) fn has_use(ui: &UiState, action: Action) -> bool {
         Action::Left | Action::Right | Action::AllNodes | Action::Diagram if ui.listening().is_some() => false,
         Action::Left | Action::Right | Action::AllNodes => !snapshot.is_single(),
         Action::Show(view) => view.applies_to(snapshot),
-        Action::Undo if ui.play.deeds.has_acted => true,
-        Action::Undo | Action::UndoSelected | Action::ClearFaults => !snapshot.faults.is_empty(),
+        Action::Undo => ui.next_undo().is_some(),
+        Action::UndoSelected | Action::ClearFaults => !snapshot.faults.is_empty(),
         Action::Unban => ui.selected_node().is_some_and(|node| !node.bans.is_empty()),
         Action::Dismiss => ui.selected_node().is_some_and(|node| node.state == NodeState::Down),
         Action::NextNetwork => !ui.networks.list.is_empty(),
@@ -86,7 +86,7 @@ pub(crate) fn keys(ctx: &mut RenderContext<'_>, area: Rect, mode: InputMode, pop
     offered_keys(ctx, area, mode, popup, offer);
 }
 
-/// As many key hints as fit. The last two, usually help and quit, take precedence, and so does the picker before them.
+/// As many key hints as fit. The last two, usually help and quit, take precedence, and so do the picker, the menu and undo.
 pub(crate) fn offered_keys(ctx: &mut RenderContext<'_>, area: Rect, mode: InputMode, popup: Option<&PopUp>, offer: Offer) {
     let (theme, set) = (ctx.theme, ctx.glyphs.set);
     let is_covered = ctx.is_covered;
@@ -98,7 +98,9 @@ pub(crate) fn offered_keys(ctx: &mut RenderContext<'_>, area: Rect, mode: InputM
         Action::PreviousField | Action::NextField => popup.is_some_and(|popup| popup.fields.len() > 1),
         action => has_use(ctx.ui, action),
     };
+    let undo = ctx.ui.next_undo().map(|next| format!("undo {}", next.name));
     let name = |binding: &KeyBinding| match binding.action {
+        Action::Undo if let Some(undo) = &undo => undo.as_str(),
         Action::Pause if ctx.snapshot.clock.mode == ClockMode::Paused => "continue",
         action => offer.names.iter().find(|(named, _)| *named == action).map_or(binding.name, |(_, name)| *name),
     };
@@ -112,12 +114,14 @@ pub(crate) fn offered_keys(ctx: &mut RenderContext<'_>, area: Rect, mode: InputM
     let (label, separator) = (|binding: &KeyBinding| binding.main_key(is_covered).label(set), set.choose("", "/"));
     let columns = |group: &[&KeyBinding]| {
         let labels: Vec<String> = group.iter().map(|binding| label(binding)).collect();
-        width(&labels.join(separator)) + 1 + name(group[0]).len() + gap
+        width(&labels.join(separator)) + 1 + width(name(group[0])) + gap
     };
     let mut room = usize::from(area.width).saturating_sub(1);
     let mut fits = vec![false; hints.len()];
     let offers_picker = bindings.iter().any(|binding| binding.action == Action::Presets);
-    for position in (0..hints.len()).rev().take(2 + usize::from(offers_picker)).chain(0..hints.len()) {
+    let last = (0..hints.len()).rev().take(2 + usize::from(offers_picker));
+    let first = (0..hints.len()).filter(|position| matches!(hints[*position][0].action, Action::Menu | Action::Undo));
+    for position in last.chain(first).chain(0..hints.len()) {
         let columns = columns(hints[position]);
         // The last hint needs no gap behind it.
         if !fits[position] && columns <= room + gap {

@@ -75,7 +75,7 @@ fn draw_sentence(ctx: &mut RenderContext<'_>, line: Rect, symbol: (&str, Style),
 /// `18 s left · u stops it`, if it fits. Returns what it leaves of the area.
 fn draw_time_left(ctx: &mut RenderContext<'_>, area: Rect, fault: &FaultLine) -> Rect {
     let left = fault.time_left(ctx.snapshot.clock.elapsed).map(|left| format!("{} left", format::duration(left)));
-    let is_latest = ctx.ui.play.deeds.is_latest() && ctx.snapshot.faults.last() == Some(fault);
+    let is_latest = ctx.ui.next_undo().is_some_and(|next| next.fault == Some(fault.number));
     let undo = if is_latest { ctx.key_label(Action::Undo) } else { None };
     let text = ctx.join([left, undo.map(|key| format!("{key} stops it"))]);
     let columns = GAP + width(&text);

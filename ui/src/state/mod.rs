@@ -46,8 +46,8 @@ use rumormill_node::small_map::SmallMap;
 use rumormill_scenario::preset::Stage;
 use rumormill_scenario::state::diagnosis::Assessment;
 use rumormill_scenario::state::model::{
-    FaultKind, HostCommand, MessageCount, Node, Past, Payment, Relay, RelayKind, RunKind, Sequence, Severity, Snapshot,
-    SyncDetails, Totals,
+    Answer, FaultKind, HostCommand, HostStatus, MessageCount, Node, Past, Payment, Relay, RelayKind, RunKind, Sequence, Severity,
+    Snapshot, SyncDetails, Totals, Undoable,
 };
 use rumormill_scenario::values::format;
 use spotlight::Spotlight;
@@ -89,6 +89,8 @@ pub(crate) struct UiState {
     pub time_zone: TimeZone,
     pub switching: Switching,
     pub host: Host,
+    /// As of the shown snapshot.
+    pub host_status: Arc<HostStatus>,
     /// The totals and the messages by kind when the counters were reset.
     counted_before: Option<(Totals, Vec<MessageCount>)>,
 }
@@ -113,6 +115,8 @@ pub(crate) struct Play {
     pub deeds: Deeds,
     pub retarget: Retarget,
     pub impairments: Impairments,
+    /// The user has changed the run since the last answer, so the screen is out of date.
+    awaits_answer: bool,
 }
 
 /// Identifies a message from snapshot to snapshot: by its id, or else by its path and note.
@@ -229,8 +233,26 @@ impl UiState {
     pub(crate) fn await_outcome(&mut self, command: &HostCommand) {
         if command.changes_network() {
             self.play.retarget.prepare(&self.snapshot);
+            self.play.awaits_answer = true;
         }
-        self.play.deeds.begin(command, &self.snapshot);
+    }
+
+    pub(crate) fn on_answer(&mut self, answer: &Answer) {
+        self.play.awaits_answer = false;
+        self.play.deeds.on_answer(answer);
+    }
+
+    /// What the screen offers to undo.
+    pub(crate) fn next_undo(&self) -> Option<Undoable> {
+        self.host_status.next_undo.clone().or_else(|| self.snapshot.faults.last().map(Undoable::from))
+    }
+
+    /// The command that undoes it. Somebody who is faster than the screen means their latest action instead.
+    pub(crate) fn undo_command(&self) -> HostCommand {
+        if self.play.awaits_answer {
+            return HostCommand::UndoLatest(None);
+        }
+        HostCommand::UndoLatest(self.next_undo().and_then(|offered| offered.id))
     }
 
     /// Forgets what belongs to an earlier run, or to a later moment of a replay.

@@ -15,7 +15,7 @@ use super::ranking::Ranking;
 use crate::preset::{Fault, Plan, TimedFault};
 use crate::run::{Action, FaultScheduler, NodeAction};
 use crate::state::RunEvent;
-use crate::state::model::{Answer, ClassTopology, HostCommand, LinkEnd, Receipt, Refusal, Snapshot, Standing};
+use crate::state::model::{Answer, ClassTopology, HostCommand, LinkEnd, Receipt, Refusal, Snapshot, Standing, Undoable};
 use crate::values::{NameTable, Selection, format_duration};
 use links::{edges, relays};
 use rumormill_node::chain::NodeId;
@@ -89,6 +89,12 @@ impl Class {
             HostCommand::SavePreset(_) => Err(Refusal::Unsupported("a preset cannot contain a class")),
             _ => self.perform_on_member(command, snapshot, now)?.map(Receipt::plain).map_err(Refusal::Impossible),
         })
+    }
+
+    /// What the teacher would undo next.
+    #[doc(hidden)]
+    pub fn next_undo(&self) -> Option<Undoable> {
+        self.faults.next_undo()
     }
 
     fn inject(&mut self, fault: &TimedFault, snapshot: &Snapshot, elapsed: Duration) -> Answer {

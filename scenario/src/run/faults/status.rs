@@ -63,7 +63,7 @@ impl FaultScheduler {
     }
 
     /// What the user would undo next.
-    pub(in crate::run) fn next_undo(&self) -> Option<Undoable> {
+    pub(crate) fn next_undo(&self) -> Option<Undoable> {
         let entry = self.in_force.next_undo()?;
         let id = Some(entry.id);
         let name = match &entry.effect {

@@ -103,11 +103,11 @@ pub(super) fn cutting_faults<'a>(snapshot: &'a Snapshot, node: Option<&Node>) ->
     faults
 }
 
-/// Those faults, and the keys that undo them: `links cut by fault #2, 17 s left` and `u undoes it`
+/// Those faults, as in `links cut by fault #2, 17 s left`, and the keys that undo them.
 pub(super) fn cut_cause(snapshot: &Snapshot, node: Option<&Node>) -> Option<(String, &'static str)> {
     Some(match &cutting_faults(snapshot, node)[..] {
         [] => return None,
-        [fault] => (format!("links cut by {}", fault_label(snapshot, fault)), undo_keys(snapshot, fault)),
+        [fault] => (format!("links cut by {}", fault_label(snapshot, fault)), undo_keys(snapshot)),
         faults => {
             let numbers: Vec<_> = faults.iter().map(|fault| format!("#{}", fault.number)).collect();
             let keys = if snapshot.controls.faults { "To undo one: 7, then Enter on it" } else { "" };

@@ -154,7 +154,7 @@ impl BadNetwork {
 
         if let Some(fault) = snapshot.active_fault(FaultKind::Loss, self.node) {
             let cause = format!("{links} lose packets by {}", fault_label(snapshot, fault));
-            return (Headline::new(cause, ""), undo_keys(snapshot, fault));
+            return (Headline::new(cause, ""), undo_keys(snapshot));
         }
         if let Some(held) = held {
             let cause = format!("{name}'s links kept dropping, but have held for {}", format::duration(held));

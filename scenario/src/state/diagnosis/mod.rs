@@ -153,20 +153,15 @@ fn fault_label(snapshot: &Snapshot, fault: &FaultLine) -> String {
     format!("fault #{}{left}", fault.number)
 }
 
-/// The keys that undo a fault.
-fn undo_keys(snapshot: &Snapshot, fault: &FaultLine) -> &'static str {
-    let is_last = snapshot.faults.last().is_some_and(|last| last.number == fault.number);
-    match (snapshot.controls.faults, is_last) {
-        (false, _) => "",
-        (true, true) => "u undoes it",
-        (true, false) => "To undo it: 7, then Enter on it",
-    }
+/// The keys that undo a fault. Whether `u` does depends on later changes, which a snapshot doesn't list.
+const fn undo_keys(snapshot: &Snapshot) -> &'static str {
+    if snapshot.controls.faults { "To undo it: 7, then Enter on it" } else { "" }
 }
 
 fn paused(snapshot: &Snapshot, problems: &mut Vec<Symptom>) {
     for node in snapshot.nodes.iter().filter(|node| node.is_running()) {
         if let Some(fault) = snapshot.active_fault(FaultKind::Pause, node.index) {
-            let keys = undo_keys(snapshot, fault);
+            let keys = undo_keys(snapshot);
             let lag = if node.lag > 0 { format!(", {}", behind(node.lag)) } else { String::new() };
             let text = format!("{} paused by {}{lag}", node.name, fault_label(snapshot, fault));
             report_with_keys(problems, ProblemKind::NodePaused, Severity::Warning, Subject::Node(node.index), text, keys);

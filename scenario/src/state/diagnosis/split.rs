@@ -53,7 +53,7 @@ impl Sides {
                 let cause = format!("{}, cuts off ", fault_label(snapshot, fault));
                 // A fault without an end has no time left to set off.
                 let cause = if fault.time_left(snapshot.clock.elapsed).is_some() { cause } else { cause.replace(',', "") };
-                (Headline::new(ending_with_names(&cause, &cut_off), ""), undo_keys(snapshot, fault))
+                (Headline::new(ending_with_names(&cause, &cut_off), ""), undo_keys(snapshot))
             }
             (faults @ [_, ..], _) => {
                 let keys = if snapshot.controls.faults { "To undo one: 7, then Enter on it" } else { "" };

@@ -2,7 +2,9 @@
 
 use super::menu::keys;
 use super::*;
-use rumormill_scenario::state::model::{Problem, ProblemKind, RunKind, Severity, Subject};
+use rumormill_scenario::state::model::{
+    Answer, Began, EntryId, HostReport, Problem, ProblemKind, Receipt, Refusal, RunKind, Severity, Subject, Undoable,
+};
 
 const PROBLEM: &str = "alice has no peers";
 const OUTCOME: &str = "isn't mining";
@@ -21,7 +23,19 @@ fn stopped_miner() -> Snapshot {
     snapshot
 }
 
-fn last_lines(app: &mut App, snapshot: &Snapshot) -> String {
+fn with_answers(snapshot: Snapshot, answers: impl IntoIterator<Item = Answer>) -> RunSnapshot {
+    let mut run = snapshot.into_run();
+    for answer in answers {
+        Arc::make_mut(&mut run.host).update(HostReport::Answer(answer));
+    }
+    run
+}
+
+fn stop_receipt() -> Receipt {
+    Receipt { text: "alice stops mining".to_owned(), began: Began::Mining(vec![(0, 0)]) }
+}
+
+fn last_lines(app: &mut App, snapshot: &RunSnapshot) -> String {
     show(app, snapshot.clone());
     text(&drawn(app, 120, 36)).lines().skip(34).collect()
 }
@@ -39,6 +53,7 @@ fn outcome_is_shown_for_six_seconds_before_an_urgent_problem_takes_the_line() {
         keys: String::new(),
         subject: Subject::Node(0),
     });
+    let snapshot = with_answers(snapshot, [Ok(stop_receipt())]);
     for _ in 0..24 {
         let lines = last_lines(&mut app, &snapshot);
         assert!(lines.contains(OUTCOME), "{lines}");
@@ -54,8 +69,43 @@ fn outcome_of_an_earlier_action_leaves_the_answer_to_a_later_one() {
     keys(&mut app, ":mining off\n");
     keys(&mut app, ":connect 127.0.0.1:9000\n");
 
-    let mut snapshot = stopped_miner();
-    snapshot.notice = Some((snapshot.clock.elapsed, "connecting to 127.0.0.1:9000".to_owned()));
+    let snapshot = with_answers(stopped_miner(), [Ok(stop_receipt()), Ok(Receipt::plain("connecting to 127.0.0.1:9000"))]);
     let lines = last_lines(&mut app, &snapshot);
     assert!(lines.contains("connecting to"), "{lines}");
+}
+
+#[test]
+fn line_starts_with_the_receipt_and_goes_on_with_what_the_node_reports() {
+    let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, mining_node());
+    keys(&mut app, ":mining off\n");
+
+    let lines = last_lines(&mut app, &with_answers(mining_node(), [Ok(stop_receipt())]));
+    assert!(lines.contains("alice stops mining"), "{lines}");
+    let lines = last_lines(&mut app, &with_answers(stopped_miner(), [Ok(stop_receipt())]));
+    assert!(lines.contains(OUTCOME), "{lines}");
+}
+
+#[test]
+fn refusal_stays_although_something_else_has_the_same_effect() {
+    let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, mining_node());
+    keys(&mut app, ":mining off\n");
+
+    let mut snapshot = stopped_miner();
+    snapshot.notice = Some((snapshot.clock.elapsed, "another client has stopped it".to_owned()));
+    let lines = last_lines(&mut app, &with_answers(snapshot, [Err(Refusal::ReadOnly)]));
+    assert!(lines.contains("this run is read-only"), "{lines}");
+}
+
+#[test]
+fn undo_names_what_the_screen_offers_unless_the_user_is_ahead_of_it() {
+    let id = Some(EntryId(7));
+    let offer = Undoable { id, fault: None, name: "hash power".to_owned(), text: "n0 gets 30% of the hash power".to_owned() };
+    let mut run = snapshots::snapshot(snapshots::TICK).into_run();
+    Arc::make_mut(&mut run.host).update(HostReport::NextUndo(Some(offer)));
+    let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, run);
+
+    let screen = text(&drawn(&mut app, 80, 24));
+    assert!(screen.contains("u undo hash power"), "{screen}");
+    assert_eq!(keys(&mut app, "u"), Some(HostCommand::UndoLatest(id)));
+    assert_eq!(keys(&mut app, "u"), Some(HostCommand::UndoLatest(None)));
 }

@@ -1,33 +1,25 @@
-//! The actions whose outcome is worth following, how each shows in a snapshot, and what there is to say about it.
+//! The actions whose outcome is worth following, and what there is to say about each.
 
 use super::double_spend::Race;
 use super::progress::{Progress, Tone};
-use super::{is_same, misconduct};
-use rumormill_scenario::preset::Fault;
+use super::{identifies, misconduct};
 use rumormill_scenario::state::describe_status;
 use rumormill_scenario::state::diagnosis::{Assessment, Condition};
 use rumormill_scenario::state::model::{
-    FaultKind, FaultLine, HostCommand, LinkEnd, Misconduct, Node, Relay, RelayKind, Snapshot, SyncPhase,
+    Began, FaultKind, FaultLine, LinkEnd, Misconduct, Node, Relay, RelayKind, Sent, Snapshot, SyncPhase,
 };
 use rumormill_scenario::values::format;
 use std::sync::Arc;
 use std::time::Duration;
 
-/// The [note](Relay::note) of a message that the dashboard has published.
-const TEST_MESSAGE: &str = "test message";
 /// How long to wait for the nodes to recover, or for a message to get everywhere. Another fault may be in the way.
-pub(super) const SETTLING: Duration = Duration::from_secs(30);
+const SETTLING: Duration = Duration::from_secs(30);
 
-pub(super) struct Deed {
-    /// The time of the snapshot at which the user looked.
-    since: Duration,
-    kind: Kind,
-}
-
-enum Kind {
-    /// A message, a payment or a block from this node.
-    Sent(u32, RelayKind),
+/// What a receipt has announced, with what has to be remembered of its course.
+pub(super) enum Deed {
+    Sent(Sent),
     Misconduct {
+        fault: u32,
         node: u32,
         how: Misconduct,
         ended_at: Option<Duration>,
@@ -36,120 +28,85 @@ enum Kind {
     Newcomer(u32),
     Restart(u32),
     Link(u32, u32),
-    /// The hashes per second of each node before, and the only node whose speed is to change.
-    Speed(Vec<u64>, Option<u32>),
-    /// A fault that lasts, with a number above this one.
+    /// Nodes with their new hashes per second.
+    Mining(Vec<(u32, u64)>),
     Fault {
-        after: u32,
+        number: u32,
         line: Option<FaultLine>,
         ended_at: Option<Duration>,
     },
 }
 
 impl Deed {
-    /// `None` if the run's answer says all there is.
-    pub(super) fn of(command: &HostCommand, snapshot: &Snapshot) -> Option<Self> {
-        let kind = match *command {
-            HostCommand::Publish(node) => Kind::Sent(node, RelayKind::Message),
-            HostCommand::Pay { node, .. } => Kind::Sent(node, RelayKind::Transaction),
-            HostCommand::Mine { node, blocks: 1 } => Kind::Sent(node, RelayKind::Block),
-            HostCommand::Inject(ref fault) => Kind::of_fault(&fault.kind, snapshot)?,
-            HostCommand::Misbehave { node, how, .. } if snapshot.node(node)?.adversary.is_none() => {
-                Kind::Misconduct { node, how, ended_at: None }
+    /// `None` if the receipt says all there is.
+    pub(super) fn of(began: &Began) -> Option<Self> {
+        Some(match *began {
+            Began::Nothing | Began::Recovery => return None,
+            Began::Fault(number) => Self::Fault { number, line: None, ended_at: None },
+            Began::Misconduct { fault, node, how } => Self::Misconduct { fault, node, how, ended_at: None },
+            Began::DoubleSpend { fault, attacker, attempt, since } => {
+                Self::DoubleSpend(Race::new(fault, attacker, attempt, since))
             }
-            HostCommand::DoubleSpend { attacker, attempt, .. } => Kind::DoubleSpend(Race::new(attacker, attempt, snapshot)?),
-            HostCommand::Add { node, .. } => Kind::Newcomer(node.unwrap_or(snapshot.next_index())),
-            HostCommand::Mining { node, .. } => Kind::Speed(speeds(snapshot), node),
-            _ => return None,
-        };
-        Some(Self { since: snapshot.clock.elapsed, kind })
+            Began::Sent(sent) => Self::Sent(sent),
+            Began::Newcomer(node) => Self::Newcomer(node),
+            Began::Restart(node) => Self::Restart(node),
+            Began::Link(from, to) => Self::Link(from, to),
+            Began::Mining(ref rates) => Self::Mining(rates.clone()),
+        })
     }
 
-    /// What the user has sent with it, once that is listed. `earlier` is what they have sent before.
-    pub(super) fn find_relay(&self, snapshot: &Snapshot, earlier: &[Arc<Relay>]) -> Option<Arc<Relay>> {
-        let Kind::Sent(node, kind) = self.kind else { return None };
-        let is_users = |relay: &Relay| match kind {
-            RelayKind::Message => relay.note == TEST_MESSAGE,
-            RelayKind::Transaction => snapshot.payments.iter().any(|payment| payment.is_kept && relay.key == Some(payment.key())),
-            _ => true,
-        };
-        let is_from_node =
-            |relay: &Relay| !relay.has_unknown_start && relay.hops.iter().any(|hop| hop.node == node && hop.from.is_none());
-        let is_new = |relay: &Relay| relay.at >= self.since && !earlier.iter().any(|known| is_same(known, relay));
+    /// `None` while the receipt, the problems or the list of faults tell it. `yours` is what the user has sent.
+    pub(super) fn progress(&mut self, snapshot: &Snapshot, assessment: &Assessment, yours: &[Arc<Relay>]) -> Option<Progress> {
+        match self {
+            Self::Sent(sent) => Some(of_sent(snapshot, yours.iter().rfind(|relay| identifies(*sent, relay))?)),
+            Self::Misconduct { fault, node, how, ended_at } => {
+                let node = running(snapshot, *node)?;
+                if let Some(fault) = listed(snapshot, *fault) {
+                    return Some(misconduct::progress(snapshot, node, *how).during(Some(fault)));
+                }
 
-        let mut relays = snapshot.relays.iter();
-        relays.find(|relay| relay.kind == kind && is_new(relay) && is_from_node(relay) && is_users(relay)).cloned()
-    }
-
-    /// Whether any other kind of deed has had an effect.
-    pub(super) fn has_begun(&mut self, snapshot: &Snapshot) -> bool {
-        match &mut self.kind {
-            Kind::Sent(..) => false,
-            Kind::Misconduct { node, .. } => snapshot.node(*node).is_some_and(|node| node.adversary.is_some()),
-            Kind::DoubleSpend(race) => race.has_begun(snapshot),
-            Kind::Newcomer(node) => snapshot.node(*node).is_some_and(Node::is_running),
-            Kind::Restart(node) => snapshot.node(*node).is_some_and(|node| node.is_running() && node.started_at >= self.since),
-            Kind::Link(from, to) => snapshot.node(*from).is_some_and(|from| is_connected(from, *to)),
-            Kind::Speed(before, _) => *before != speeds(snapshot),
-            Kind::Fault { after, line, .. } => {
-                *line = snapshot.faults.iter().find(|fault| fault.number > *after).cloned();
-                line.is_some()
+                let since = *ended_at.get_or_insert(snapshot.clock.elapsed);
+                node.adversary.is_none().then(|| of_return(snapshot, assessment, node, "behaves again", since))
+            }
+            Self::DoubleSpend(race) => race.progress(snapshot),
+            Self::Newcomer(node) => Some(of_newcomer(snapshot, running(snapshot, *node)?)),
+            Self::Restart(node) => {
+                let node = running(snapshot, *node)?;
+                Some(of_return(snapshot, assessment, node, "has restarted", node.started_at))
+            }
+            Self::Link(from, to) => {
+                let text = format!("{} and {} are connected", snapshot.node_name(*from), snapshot.node_name(*to));
+                is_connected(snapshot.node(*from)?, *to).then(|| Progress::outcome(Tone::Good, text))
+            }
+            Self::Mining(rates) => of_speed(snapshot, rates),
+            Self::Fault { number, line, ended_at } => {
+                if let Some(active) = listed(snapshot, *number) {
+                    *line = Some(active.clone());
+                    return None;
+                }
+                let since = *ended_at.get_or_insert(snapshot.clock.elapsed);
+                Some(of_recovery(snapshot, assessment, line.as_ref()?, since))
             }
         }
     }
-
-    /// `None` while the problems and the list of faults tell it. `sent` is the latest thing that the user has sent.
-    pub(super) fn progress(
-        &mut self,
-        snapshot: &Snapshot,
-        assessment: &Assessment,
-        sent: Option<&Arc<Relay>>,
-    ) -> Option<Progress> {
-        let now = snapshot.clock.elapsed;
-        Some(match &mut self.kind {
-            Kind::Sent(..) => of_sent(snapshot, sent?),
-            Kind::Misconduct { node, how, ended_at } => misconduct::progress(snapshot, assessment, *node, *how, ended_at)?,
-            Kind::DoubleSpend(race) => race.progress(snapshot)?,
-            Kind::Newcomer(node) => of_newcomer(snapshot, snapshot.node(*node)?)?,
-            Kind::Restart(node) => {
-                let node = snapshot.node(*node)?;
-                of_return(snapshot, assessment, node, "has restarted", node.started_at)
-            }
-            Kind::Link(from, to) => {
-                let is_up = is_connected(snapshot.node(*from)?, *to);
-                let state = if is_up { "are connected" } else { "are no longer connected" };
-                Progress::outcome(Tone::Good, format!("{} and {} {state}", snapshot.node_name(*from), snapshot.node_name(*to)))
-            }
-            Kind::Speed(_, node) => of_speed(snapshot, *node)?,
-            Kind::Fault { line, ended_at, .. } => {
-                let line = line.as_ref()?;
-                if snapshot.faults.iter().any(|active| active.number == line.number) {
-                    return None;
-                }
-
-                let status = assessment.status();
-                let is_well = status.severity.is_none();
-                let tone = if is_well { Tone::Good } else { Tone::Busy };
-                let is_outcome = is_well || now >= *ended_at.get_or_insert(now) + SETTLING;
-                Progress { is_outcome, ..Progress::ongoing(tone, format!("{} is over: {}", line.text, status.text)) }
-            }
-        })
-    }
 }
 
-impl Kind {
-    fn of_fault(fault: &Fault, snapshot: &Snapshot) -> Option<Self> {
-        Some(match *fault {
-            Fault::DoubleSpend { attacker, attempt } => Self::DoubleSpend(Race::new(attacker, attempt, snapshot)?),
-            Fault::Add { node, .. } => Self::Newcomer(node),
-            Fault::Restart(ref nodes) => Self::Restart(nodes.iter(snapshot.next_index()).next()?),
-            Fault::Connect { from, to } => Self::Link(from, to),
-            Fault::HashPower { node, .. } => Self::Speed(speeds(snapshot), Some(node)),
-            Fault::Pay { from, .. } => Self::Sent(from, RelayKind::Transaction),
-            Fault::Remove(_) | Fault::Unlink { .. } | Fault::Mine { .. } | Fault::Join(_) => return None,
-            _ => Self::Fault { after: snapshot.faults.last().map_or(0, |fault| fault.number), line: None, ended_at: None },
-        })
-    }
+fn running(snapshot: &Snapshot, node: u32) -> Option<&Node> {
+    snapshot.node(node).filter(|node| node.is_running())
+}
+
+/// The fault with this number, while it lasts.
+pub(super) fn listed(snapshot: &Snapshot, number: u32) -> Option<&FaultLine> {
+    snapshot.faults.iter().find(|fault| fault.number == number)
+}
+
+/// Follows the network after a fault that ended at the time `since`.
+fn of_recovery(snapshot: &Snapshot, assessment: &Assessment, fault: &FaultLine, since: Duration) -> Progress {
+    let status = assessment.status();
+    let is_well = status.severity.is_none();
+    let tone = if is_well { Tone::Good } else { Tone::Busy };
+    let is_outcome = is_well || snapshot.clock.elapsed >= since + SETTLING;
+    Progress { is_outcome, ..Progress::ongoing(tone, format!("{} is over: {}", fault.text, status.text)) }
 }
 
 fn is_connected(node: &Node, other: u32) -> bool {
@@ -158,10 +115,6 @@ fn is_connected(node: &Node, other: u32) -> bool {
 
 fn speed(node: &Node) -> u64 {
     node.mining.filter(|_| node.is_running()).map_or(0, |mining| mining.tries_per_second)
-}
-
-fn speeds(snapshot: &Snapshot) -> Vec<u64> {
-    snapshot.nodes.iter().map(speed).collect()
 }
 
 /// `Your message has reached 8 of 8 nodes in 4 hops, 204 ms`
@@ -195,13 +148,10 @@ fn of_sent(snapshot: &Snapshot, relay: &Relay) -> Progress {
     Progress { is_outcome, ..Progress::ongoing(Tone::Yours, text) }
 }
 
-fn of_newcomer(snapshot: &Snapshot, node: &Node) -> Option<Progress> {
+fn of_newcomer(snapshot: &Snapshot, node: &Node) -> Progress {
     let Node { name, height, .. } = node;
-    if !node.is_running() {
-        return None;
-    }
     if node.sync.phase == SyncPhase::Synced && node.lag <= 1 {
-        return Some(Progress::outcome(Tone::Good, format!("{name} has caught up, and is at block {}", format::exact(*height))));
+        return Progress::outcome(Tone::Good, format!("{name} has caught up, and is at block {}", format::exact(*height)));
     }
 
     let link = match inbound_limit(snapshot, node.index) {
@@ -217,7 +167,7 @@ fn of_newcomer(snapshot: &Snapshot, node: &Node) -> Option<Progress> {
     };
     let progress = Progress::ongoing(Tone::Busy, format!("{name} is syncing{link}: {step}"));
     let is_outcome = node.peers.is_empty() && snapshot.clock.elapsed >= node.started_at + SETTLING;
-    Some(Progress { bar: Some((*height, target)), is_outcome, ..progress }.tagged(node.index, step))
+    Progress { bar: Some((*height, target)), is_outcome, ..progress }.tagged(node.index, step)
 }
 
 /// The most bytes a second that a fault lets a peer send to a node.
@@ -233,7 +183,7 @@ fn inbound_limit(snapshot: &Snapshot, node: u32) -> Option<u64> {
 }
 
 /// Follows a node back into the network. `event` is what it did at the time `since`.
-pub(super) fn of_return(snapshot: &Snapshot, assessment: &Assessment, node: &Node, event: &str, since: Duration) -> Progress {
+fn of_return(snapshot: &Snapshot, assessment: &Assessment, node: &Node, event: &str, since: Duration) -> Progress {
     let name = &node.name;
     let peers = node.peers.iter().filter(|peer| peer.is_ready).count() as u64;
     let connected = format::plural(peers, "peer", "peers");
@@ -245,9 +195,14 @@ pub(super) fn of_return(snapshot: &Snapshot, assessment: &Assessment, node: &Nod
     Progress { is_outcome: snapshot.clock.elapsed >= since + SETTLING, ..Progress::ongoing(Tone::Busy, text) }
 }
 
-fn of_speed(snapshot: &Snapshot, only: Option<u32>) -> Option<Progress> {
+/// `None` unless the nodes report these rates.
+fn of_speed(snapshot: &Snapshot, rates: &[(u32, u64)]) -> Option<Progress> {
+    if rates.iter().any(|(node, rate)| running(snapshot, *node).is_some_and(|node| speed(node) != *rate)) {
+        return None;
+    }
+
     let all: u64 = snapshot.nodes.iter().map(speed).sum();
-    let Some(only) = only else {
+    let [(only, _)] = *rates else {
         let miners = snapshot.nodes.iter().filter(|node| speed(node) > 0).count() as u64;
         let text = match miners {
             0 => "No node is mining".to_owned(),
@@ -256,7 +211,7 @@ fn of_speed(snapshot: &Snapshot, only: Option<u32>) -> Option<Progress> {
         return Some(Progress::outcome(Tone::Good, text));
     };
 
-    let node = snapshot.node(only)?;
+    let node = running(snapshot, only)?;
     let name = &node.name;
     let (text, tag) = match speed(node) {
         0 => (format!("{name} isn't mining"), "not mining".to_owned()),

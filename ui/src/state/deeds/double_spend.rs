@@ -1,30 +1,28 @@
 //! The three acts of a double spend: the attacker prepares, races, and wins or gives up.
 
+use super::deed::listed;
 use super::progress::{Progress, Tone};
 use rumormill_scenario::preset::DoubleSpend;
-use rumormill_scenario::state::model::{BlockPlace, FaultKind, Node, Payment, PaymentStatus, Snapshot, total_blocks};
+use rumormill_scenario::state::model::{BlockPlace, Node, Payment, PaymentStatus, Snapshot, total_blocks};
 use rumormill_scenario::values::format;
 use std::sync::Arc;
 use std::time::Duration;
 
 pub(super) struct Race {
+    /// The number of its fault, if it has one.
+    fault: Option<u32>,
     attacker: u32,
     attempt: DoubleSpend,
     since: Duration,
+    /// Whether the attacker has reported it. The receipt can be a moment ahead.
+    is_reported: bool,
     /// The payment to the victim, as it was last listed.
     payment: Option<Arc<Payment>>,
 }
 
 impl Race {
-    /// `None` if the node is an adversary already, whose own attack would be taken for this one.
-    pub(super) fn new(attacker: u32, attempt: DoubleSpend, snapshot: &Snapshot) -> Option<Self> {
-        let is_honest = snapshot.node(attacker)?.adversary.is_none();
-        is_honest.then_some(Self { attacker, attempt, since: snapshot.clock.elapsed, payment: None })
-    }
-
-    pub(super) fn has_begun(&mut self, snapshot: &Snapshot) -> bool {
-        self.update_payment(snapshot);
-        self.payment.is_some() || snapshot.node(self.attacker).is_some_and(Node::spends_twice)
+    pub(super) const fn new(fault: Option<u32>, attacker: u32, attempt: DoubleSpend, since: Duration) -> Self {
+        Self { fault, attacker, attempt, since, is_reported: false, payment: None }
     }
 
     fn update_payment(&mut self, snapshot: &Snapshot) {
@@ -45,8 +43,9 @@ impl Race {
         self.update_payment(snapshot);
         let attacker = snapshot.node(self.attacker)?;
         let victim = snapshot.node(self.attempt.victim)?;
+        self.is_reported |= attacker.spends_twice() || self.payment.is_some();
         if !attacker.spends_twice() {
-            return Some(self.ending(attacker, victim));
+            return self.is_reported.then(|| self.ending(attacker, victim));
         }
 
         let name = &attacker.name;
@@ -61,7 +60,7 @@ impl Race {
                 format!("{name} is racing, with {secret} against {public}. {waits}")
             }
         };
-        Some(Progress::ongoing(Tone::Hostile, text).during(snapshot.active_fault(FaultKind::Other, self.attacker)))
+        Some(Progress::ongoing(Tone::Hostile, text).during(self.fault.and_then(|number| listed(snapshot, number))))
     }
 
     fn secret_blocks(&self, snapshot: &Snapshot, attacker: &Node) -> u64 {

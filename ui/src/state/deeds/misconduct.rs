@@ -1,33 +1,12 @@
-//! What the peers of a misbehaving node do about it, and how it gets back in.
+//! What the peers of a misbehaving node do about it.
 
-use super::deed::of_return;
 use super::progress::{Progress, Tone};
-use rumormill_scenario::state::diagnosis::Assessment;
-use rumormill_scenario::state::model::{FaultKind, Misconduct, Node, Peer, Snapshot};
+use rumormill_scenario::state::model::{Misconduct, Node, Peer, Snapshot};
 use rumormill_scenario::values::format;
-use std::time::Duration;
 
-/// `ended_at` is when it was first seen to behave again.
-pub(super) fn progress(
-    snapshot: &Snapshot,
-    assessment: &Assessment,
-    node: u32,
-    how: Misconduct,
-    ended_at: &mut Option<Duration>,
-) -> Option<Progress> {
-    let node = snapshot.node(node).filter(|node| node.is_running())?;
-    let fault = snapshot.active_fault(FaultKind::Other, node.index);
-    if node.adversary.is_none() && fault.is_none() {
-        let since = *ended_at.get_or_insert(snapshot.clock.elapsed);
-        return Some(of_return(snapshot, assessment, node, "behaves again", since));
-    }
-    // This is somebody else's doing.
-    if ended_at.is_some() {
-        return None;
-    }
-
+pub(super) fn progress(snapshot: &Snapshot, node: &Node, how: Misconduct) -> Progress {
     let text = format!("{} {}{}", node.name, how.action(), reaction(snapshot, node));
-    Some(Progress::ongoing(Tone::Hostile, text).during(fault))
+    Progress::ongoing(Tone::Hostile, text)
 }
 
 /// `. n4 has banned it, and n2 rates it -35: sent too many unsolicited messages`

@@ -1,7 +1,6 @@
 //! Follows the user's latest action to its outcome.
 //!
-//! The run answers a command only with a text, which may be a refusal. So a [`Deed`] waits until a snapshot shows its effect, and only
-//! then takes the place of the one before. Everything that is said about it is read from the snapshots.
+//! The host's receipt says what has begun. Everything after that is read from the snapshots.
 
 mod deed;
 mod double_spend;
@@ -12,14 +11,13 @@ pub(super) use misconduct::latest_view;
 pub(crate) use progress::{Progress, Tone};
 
 use deed::Deed;
+use rumormill_node::util::id_prefix;
 use rumormill_scenario::state::diagnosis::Assessment;
-use rumormill_scenario::state::model::{ClockMode, HostCommand, Relay, Snapshot};
+use rumormill_scenario::state::model::{Answer, Began, Relay, RelayKind, Sent, Snapshot};
 use std::sync::Arc;
 use std::time::Duration;
 
-/// Snapshots for which a deed may show no effect, of which there are four a second: ten seconds.
-const PATIENCE: u8 = 40;
-/// Snapshots for which its outcome stays on the screen: twelve seconds.
+/// Snapshots for which a deed's outcome stays on the screen: twelve seconds.
 const OUTCOME_SNAPSHOTS: u8 = 48;
 /// Snapshots for which its beginning and its outcome go before an urgent problem, as the answer to a command does: six seconds.
 const NEWS_SNAPSHOTS: u8 = 24;
@@ -28,60 +26,45 @@ pub(crate) const MAX_YOURS: usize = 16;
 
 struct Followed {
     deed: Deed,
-    snapshots_left: u8,
-    since: Since,
-}
-
-/// What the user has done since a deed.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-enum Since {
-    Nothing,
-    /// They have taken something back, so the outcome of the deed may be what they are waiting for.
-    Undo,
-    SomethingElse,
-}
-
-impl Since {
-    const fn of(command: &HostCommand) -> Self {
-        use HostCommand::{ClearFaults, Resume, Undo};
-        match command {
-            HostCommand::UndoLatest(None) | HostCommand::Behave(_) | Undo(_) | ClearFaults | Resume(_) => Self::Undo,
-            _ => Self::SomethingElse,
-        }
-    }
+    /// Counts down once it has had its outcome.
+    snapshots_left: Option<u8>,
+    /// The user has done something else since, and wants to read the answer to that.
+    is_superseded: bool,
 }
 
 #[derive(Default)]
 pub(crate) struct Deeds {
-    /// It has had no effect yet.
-    awaited: Option<Followed>,
     current: Option<Followed>,
-    /// The number of deeds that have had an effect.
-    count: u64,
-    /// What the line says about the current one.
+    /// What the line says about it.
     pub progress: Option<Progress>,
-    /// What the user has sent, the latest last. Automatic payments would displace it from the snapshot.
+    /// What the user has sent, until a snapshot lists it.
+    unlisted: Vec<Sent>,
+    /// The same from then on, the latest last. Automatic payments would displace it from the snapshot.
     yours: Vec<Arc<Relay>>,
     /// The time of the latest snapshot. An earlier one is a look into the past.
     present: Duration,
-    /// Whether the user has changed the run at all.
-    pub has_acted: bool,
     /// Snapshots since the line began to follow the user's latest action, or told its outcome.
     age_of_news: Option<u8>,
 }
 
 impl Deeds {
-    /// The user has sent a command while looking at this snapshot.
-    pub(crate) fn begin(&mut self, command: &HostCommand, snapshot: &Snapshot) {
-        if command.changes_network() {
-            self.has_acted = true;
-            self.age_of_news = None;
-            for earlier in self.awaited.iter_mut().chain(&mut self.current) {
-                earlier.since = earlier.since.max(Since::of(command));
+    pub(crate) fn on_answer(&mut self, answer: &Answer) {
+        self.age_of_news = None;
+        match answer.as_ref().map(|receipt| &receipt.began) {
+            // The outcome of the current deed may be what the user is waiting for.
+            Ok(Began::Recovery) => {}
+            Ok(Began::Nothing) | Err(_) => {
+                if let Some(current) = &mut self.current {
+                    current.is_superseded = true;
+                }
             }
-        }
-        if let Some(deed) = Deed::of(command, snapshot) {
-            self.awaited = Some(Followed { deed, snapshots_left: PATIENCE, since: Since::Nothing });
+            Ok(began) => {
+                if let Began::Sent(sent) = began {
+                    push_latest(&mut self.unlisted, *sent);
+                }
+                self.progress = None;
+                self.current = Deed::of(began).map(|deed| Followed { deed, snapshots_left: None, is_superseded: false });
+            }
         }
     }
 
@@ -102,49 +85,42 @@ impl Deeds {
             return;
         }
         self.present = snapshot.clock.elapsed;
+        self.update_yours(snapshot);
 
+        let Some(current) = &mut self.current else { return };
+        self.progress = current.deed.progress(snapshot, assessment, &self.yours);
+        if self.progress.as_ref().is_some_and(|progress| progress.is_outcome) {
+            current.snapshots_left.get_or_insert(OUTCOME_SNAPSHOTS);
+        }
+        match &mut current.snapshots_left {
+            None => {}
+            Some(1) => self.current = None,
+            Some(left) => *left -= 1,
+        }
+    }
+
+    fn update_yours(&mut self, snapshot: &Snapshot) {
         for own in &mut self.yours {
             if let Some(newer) = snapshot.relays.iter().find(|relay| is_same(relay, own)) {
                 own.clone_from(newer);
             }
         }
-        self.await_effect(snapshot);
 
-        let Some(current) = &mut self.current else { return };
-        self.progress = current.deed.progress(snapshot, assessment, self.yours.last());
-        if self.progress.as_ref().is_some_and(|progress| progress.is_outcome) {
-            current.snapshots_left -= 1;
-            self.current.take_if(|current| current.snapshots_left == 0);
+        for sent in std::mem::take(&mut self.unlisted) {
+            let listed = snapshot.relays.iter().filter(|relay| identifies(sent, relay) && !self.is_yours(relay));
+            match listed.min_by_key(|relay| relay.at) {
+                Some(relay) => push_latest(&mut self.yours, Arc::clone(relay)),
+                None => self.unlisted.push(sent),
+            }
         }
     }
 
-    fn await_effect(&mut self, snapshot: &Snapshot) {
-        let Some(mut awaited) = self.awaited.take() else { return };
-        let relay = awaited.deed.find_relay(snapshot, &self.yours);
-        if relay.is_some() || awaited.deed.has_begun(snapshot) {
-            self.yours.extend(relay);
-            self.yours.drain(..self.yours.len().saturating_sub(MAX_YOURS));
-            self.count += 1;
-            self.current = Some(Followed { snapshots_left: OUTCOME_SNAPSHOTS, ..awaited });
-            return;
+    /// Whether the line tells an outcome; `None` while it has nothing to say about the user's latest action.
+    fn milestone(&self) -> Option<bool> {
+        if self.current.as_ref()?.is_superseded {
+            return None;
         }
-
-        // Nothing can happen in a paused run.
-        awaited.snapshots_left -= u8::from(snapshot.clock.mode == ClockMode::Live);
-        self.awaited = (awaited.snapshots_left > 0).then_some(awaited);
-    }
-
-    /// Changes when the line begins to follow a deed, and when that has its outcome. `None` while it has nothing to say, or the user
-    /// waits for the answer to a later command.
-    fn milestone(&self) -> Option<(u64, bool)> {
-        let progress = self.progress.as_ref()?;
-        let is_awaited = self.awaited.is_none() && self.current.as_ref()?.since <= Since::Undo;
-        is_awaited.then_some((self.count, progress.is_outcome))
-    }
-
-    /// Whether the user has changed nothing since the current deed.
-    pub(crate) fn is_latest(&self) -> bool {
-        self.current.as_ref().is_some_and(|current| current.since == Since::Nothing)
+        Some(self.progress.as_ref()?.is_outcome)
     }
 
     /// Whether the last snapshot has shown the beginning or the outcome of the user's latest action.
@@ -164,6 +140,22 @@ impl Deeds {
 
     pub(crate) fn is_yours(&self, relay: &Relay) -> bool {
         self.yours.iter().any(|own| is_same(own, relay))
+    }
+}
+
+fn push_latest<T>(list: &mut Vec<T>, item: T) {
+    list.push(item);
+    list.drain(..list.len().saturating_sub(MAX_YOURS));
+}
+
+/// Whether a relay is the one that a receipt names.
+fn identifies(sent: Sent, relay: &Relay) -> bool {
+    match sent {
+        Sent::Known { kind, id } => relay.kind == kind && relay.key == Some(id_prefix(&id.0)),
+        Sent::NextBlock { node, above } => {
+            let is_its_own = !relay.has_unknown_start && relay.hops.iter().any(|hop| hop.node == node && hop.from.is_none());
+            relay.kind == RelayKind::Block && relay.height > Some(above) && is_its_own
+        }
     }
 }
 
