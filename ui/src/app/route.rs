@@ -140,7 +140,7 @@ impl App {
                 if ui.view() == ViewId::Faults {
                     pages.open(Screen::View(ViewId::Cluster), ui);
                 }
-                pages.menu = Menu::default();
+                pages.menu = Menu::new(ui);
                 ui.location.cover(Overlay::Menu);
                 Outcome::Nothing
             }

@@ -85,6 +85,6 @@ fn double_spend(ui: &UiState, victim: u32) -> Outcome {
         command = HostCommand::DoubleSpend { attacker: attacker.index, attempt: DoubleSpend::against(victim), share: None };
     }
     let mut popup = PopUp::new(title, command);
-    popup.warnings.push("With half of the hash power or less, an attack will probably fail".to_owned());
+    popup.warnings.push("Even a minority can win, but less often with each confirmation".to_owned());
     Outcome::Prompt(popup)
 }

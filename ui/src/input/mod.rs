@@ -7,6 +7,7 @@ pub(crate) mod arguments;
 pub(crate) mod command_line;
 pub(crate) mod edit_keys;
 pub(crate) mod fault_keys;
+pub(crate) mod offers;
 pub(crate) mod outcome;
 pub(crate) mod payment;
 pub(crate) mod play_keys;

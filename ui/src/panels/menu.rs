@@ -3,8 +3,8 @@
 use super::footer::has_use;
 use crate::canvas::layout::{self, Size};
 use crate::canvas::line_writer::wrap;
-use crate::input::{fault_keys, play_keys};
-use crate::keys::menu::{Group, Wording};
+use crate::input::{fault_keys, offers, play_keys};
+use crate::keys::menu::Group;
 use crate::keys::{Action, Key, KeyMap};
 use crate::state::peer_rows::PeerRow;
 use crate::state::{Hit, RenderContext, UiState};
@@ -26,7 +26,8 @@ pub(crate) struct Entry {
     pub action: Action,
     group: Group,
     key: Option<Key>,
-    wording: Wording,
+    label: String,
+    advice: String,
 }
 
 /// The entries for the open screen and its selection, group by group.
@@ -43,13 +44,24 @@ pub(crate) fn entries(keys: &KeyMap, ui: &UiState) -> Vec<Entry> {
 
             let key = binding.keys.iter().copied().find(|key| keys.lookup(*key, mode, &ui.snapshot) == Some(action));
             let wording = entry.opposite.filter(|_| is_in_effect(action, ui)).unwrap_or(entry.wording);
-            entries.push(Entry { action, group: *group, key, wording });
+            let mut label = wording.label.to_owned();
+            let mut advice = wording.advice.to_owned();
+            if action == Action::Undo
+                && let Some(next) = ui.next_undo()
+            {
+                label = format!("Undo {}", next.name);
+                advice = format!("Undoes this: {}. {advice}", next.text);
+            }
+            entries.push(Entry { action, group: *group, key, label, advice });
         }
     }
     entries
 }
 
 fn suits_selection(action: Action, group: Group, ui: &UiState) -> bool {
+    if !offers::works_now(action, ui) {
+        return false;
+    }
     if ui.here().link_to.is_some() {
         return action == Action::Undo || group == Group::Links && !matches!(action, Action::Partition | Action::Mark);
     }
@@ -137,6 +149,10 @@ pub(crate) struct Menu {
 }
 
 impl Menu {
+    pub(crate) fn new(ui: &UiState) -> Self {
+        Self { selected: offers::remedy(ui), ..Self::default() }
+    }
+
     fn position(&self, entries: &[Entry]) -> usize {
         entries.iter().position(|entry| Some(entry.action) == self.selected).unwrap_or(0)
     }
@@ -196,7 +212,7 @@ impl Menu {
 
         let Some(entry) = entries.get(selected) else { return };
         let style = ctx.theme.text;
-        for (row, line) in wrap(entry.wording.advice, usize::from(advice.width).saturating_sub(2)).into_iter().enumerate() {
+        for (row, line) in wrap(&entry.advice, usize::from(advice.width).saturating_sub(2)).into_iter().enumerate() {
             ctx.line(layout::row(advice, row + 1)).skip(1).put(line, style);
         }
     }
@@ -208,9 +224,9 @@ fn draw_row(ctx: &mut RenderContext<'_>, at: Rect, row: Row, entries: &[Entry], 
         Row::Gap => {}
         Row::Title(group) => _ = ctx.line(at).skip(1).put(group.title(), theme.label),
         Row::Entry(position) => {
-            let Entry { action, key, wording, .. } = &entries[position];
+            let Entry { action, key, label, .. } = &entries[position];
             let key = key.map(|key| format!("{} ", key.label(ctx.glyphs.set))).unwrap_or_default();
-            ctx.line(at).skip(1).right(KEY.max(key.len()), &key, theme.accent.bold()).put(wording.label, theme.text);
+            ctx.line(at).skip(1).right(KEY.max(key.len()), &key, theme.accent.bold()).put(label, theme.text);
             ctx.finish_row(at, position == selected, Hit::Entry(*action));
         }
     }

@@ -2,7 +2,9 @@
 
 use super::*;
 use rumormill_scenario::preset::Fault;
-use rumormill_scenario::state::model::{FaultKind, FaultLine, HostCommand, Link, LinkConditions, LinkEnd, Misconduct, RunKind};
+use rumormill_scenario::state::model::{
+    FaultKind, FaultLine, HostCommand, HostReport, Link, LinkConditions, LinkEnd, Misconduct, NodeState, RunKind,
+};
 use std::sync::LazyLock;
 use std::time::Duration;
 
@@ -102,6 +104,41 @@ fn entry_does_what_its_key_does_with_enter_the_key_or_a_click() {
     keys(&mut app, "jf");
     assert_eq!(click(&mut app, "Mine a block now"), mine);
     assert!(!screen(&mut app).contains("What should"));
+}
+
+fn offered(app: &App) -> Vec<Action> {
+    crate::panels::menu::entries(&app.keys, &app.ui).iter().map(|entry| entry.action).collect()
+}
+
+#[test]
+fn menu_of_a_dead_node_opens_on_restart() {
+    let mut run = ring();
+    edit(&mut run).nodes[0].state = NodeState::Down;
+    let mut app = app_of(run);
+
+    assert_eq!(offered(&app), [Action::Traffic, Action::AllMining, Action::Restart, Action::RemoveNode, Action::Mark]);
+    assert_eq!(keys(&mut app, "f\n"), Some(HostCommand::inject(Fault::Restart(0.into()), None)));
+}
+
+#[test]
+fn menu_of_a_paused_node_opens_on_resume() {
+    let mut run = ring();
+    edit(&mut run).faults.push(FaultLine { number: 1, kind: FaultKind::Pause, nodes: vec![0], ..FaultLine::default() });
+    let mut app = app_of(run);
+
+    assert!(!offered(&app).contains(&Action::Spam));
+    assert_eq!(keys(&mut app, "f\n"), Some(HostCommand::Resume(0)));
+}
+
+#[test]
+fn menu_offers_no_hashes_on_a_chain_without_proof_of_work() {
+    let mut run = ring();
+    Arc::make_mut(&mut run.host).update(HostReport::NoProofOfWork);
+    let remaining = offered(&app_of(run));
+
+    let mut gone = offered(&app_of(ring()));
+    gone.retain(|action| !remaining.contains(action));
+    assert_eq!(gone, [Action::Mine, Action::HashPower, Action::InvalidBlocks]);
 }
 
 #[test]
