@@ -56,6 +56,7 @@ const LEFT_OUT: &[&str] = &[
     "events_peer_tip",
     "events_delivery",
     "events_misbehaving",
+    "events_pardoned",
 ];
 
 /// The version in new rows.
