@@ -118,7 +118,7 @@ fn save_keeps_the_payments_from_the_dashboard_and_by_rpc() {
     // The dashboard pays only once it knows the balances. In a paused run, its messages stay.
     terminal.wait(TIMEOUT, "some blocks", |screen| screen.matches(BLOCK).count() >= 4);
     terminal.expect(":pause\r", "paused");
-    terminal.expect(":pay n0 n1 12.50\r", "pays 12.50");
+    terminal.expect(":pay n0 n1 12.50\r", "Your payment has reached 1 of 3 nodes");
     let payment =
         serde_json::json!({ "to": rumormill_scenario::node_keys(1, 0).account_id().to_string(), "amount": 300, "node": "n2" });
     crate::common::background::with_client(home.path(), async |client| client.call::<String>("node_pay", payment).await.unwrap());

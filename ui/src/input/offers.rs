@@ -25,6 +25,10 @@ pub(crate) fn works_now(action: Action, ui: &UiState) -> bool {
         HashPower => takes_commands(ui, node) && has_proof_of_work && (node.mining.is_none() || others_mine(ui, node)),
 
         Kill | PauseNode | Ban | Unban => node.is_running(),
+        // The selected link may have been removed since.
+        Cut | Latency | Loss | Bandwidth if let Some(other) = ui.here().link_to => {
+            snapshot.linked_nodes(node.index).contains(&other)
+        }
         Cut | Latency | Loss | Bandwidth | NextLink => node.is_running() && !snapshot.linked_nodes(node.index).is_empty(),
         Partition => node.is_running() && snapshot.nodes.len() > ui.here().marked.len().max(1),
         RemoveNode | Mark => snapshot.nodes.len() > 1,

@@ -96,6 +96,8 @@ pub(crate) fn offered_keys(ctx: &mut RenderContext<'_>, area: Rect, mode: InputM
     let has_use = |binding: &&KeyBinding| match binding.action {
         Action::Decrease | Action::Increase => popup.is_some_and(|popup| !popup.fields.is_empty()),
         Action::PreviousField | Action::NextField => popup.is_some_and(|popup| popup.fields.len() > 1),
+        // A cluster's footers have no room to spare.
+        Action::Traffic => ctx.snapshot.seed.is_none() || mode == InputMode::View(ViewId::Payments),
         action => has_use(ctx.ui, action),
     };
     let undo = ctx.ui.next_undo().map(|next| format!("undo {}", next.name));

@@ -75,9 +75,9 @@ impl FaultScheduler {
             Effect::Misconduct { .. } => "misbehavior",
             Effect::DoubleSpend { .. } => "double spend",
             Effect::Mining(settings) => match settings.first() {
-                Some((_, MinerSetting::Switch(true))) => "mining on",
+                Some((node, MinerSetting::Rate(_))) if settings.len() == 1 => &format!("power of {}", self.names.of(*node)),
                 Some((_, MinerSetting::Switch(false))) => "mining off",
-                _ => "hash power",
+                _ => "mining on",
             },
             Effect::Link { exists: true, .. } => "link",
             Effect::Link { exists: false, .. } => "unlink",

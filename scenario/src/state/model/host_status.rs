@@ -66,7 +66,9 @@ pub struct Undoable {
 impl From<&FaultLine> for Undoable {
     fn from(fault: &FaultLine) -> Self {
         let name = match fault.kind {
-            _ if fault.text.chars().count() <= SHORT_TEXT => fault.text.clone(),
+            FaultKind::Kill | FaultKind::Pause | FaultKind::Other if fault.text.chars().count() <= SHORT_TEXT => {
+                fault.text.clone()
+            }
             FaultKind::Other => format!("fault #{}", fault.number),
             kind => kind.into_str().to_owned(),
         };

@@ -181,7 +181,7 @@ fn spread_of_a_block_tells_that_it_is_slow() {
 
 #[test]
 fn footer_invites_play_on_narrow_screens() {
-    let cluster = snapshots::cluster(8, snapshots::TICK);
+    let cluster = Snapshot { faults: Vec::new(), ..snapshots::cluster(8, snapshots::TICK) };
     let class = Snapshot { ranking: Some(Vec::new()), ..cluster.clone() };
     for (snapshot, switching, offer) in [
         (cluster.clone(), Switching::Allowed, "O presets"),

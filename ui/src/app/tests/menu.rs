@@ -131,6 +131,18 @@ fn menu_of_a_paused_node_opens_on_resume() {
 }
 
 #[test]
+fn menu_offers_no_fault_on_a_link_that_is_gone() {
+    let mut app = app_of(ring());
+    keys(&mut app, "o");
+    assert!(offered(&app).contains(&Action::Cut));
+
+    let mut run = ring();
+    edit(&mut run).links.retain(|link| link.from != 0 || link.to != LinkEnd::Node(1));
+    show(&mut app, run);
+    assert!(!offered(&app).contains(&Action::Cut));
+}
+
+#[test]
 fn menu_offers_no_hashes_on_a_chain_without_proof_of_work() {
     let mut run = ring();
     Arc::make_mut(&mut run.host).update(HostReport::NoProofOfWork);
@@ -204,7 +216,7 @@ fn commands_name_their_words_and_their_other_names() {
 fn double_spend_offers_enough_hash_power() {
     let mut app = app_of(ring());
     keys(&mut app, "!");
-    assert!(text(&drawn(&mut app, 80, 24)).contains("With half of the hash power or less, an attack will probably fail"));
+    assert!(text(&drawn(&mut app, 80, 24)).contains("More power helps, but even 30% often wins if the victim waits 1 block"));
     assert!(matches!(keys(&mut app, "\n"), Some(HostCommand::DoubleSpend { attacker: 0, share: Some(750_000), .. })));
 }
 

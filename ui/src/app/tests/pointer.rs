@@ -7,7 +7,7 @@ use rumormill_scenario::values::LinkChange;
 /// The position of the last occurrence of a text on the screen.
 #[track_caller]
 fn position(app: &mut App, part: &str) -> Gesture {
-    let shown = text(&drawn(app, 180, 40));
+    let shown = text(&drawn(app, 190, 40));
     let found = shown.lines().enumerate().filter_map(|(row, line)| Some((line[..line.rfind(part)?].chars().count(), row)));
     let (column, row) = found.last().unwrap_or_else(|| panic!("no {part} in\n{shown}"));
     Input::Click { column: column as u16, row: row as u16 }.into()
