@@ -74,11 +74,10 @@ fn node_can_be_added_after_the_last_one_was_removed() {
     output_of(home, "status lab/n3 --wait");
 }
 
-#[test]
-fn misbehaving_node_is_banned_and_rejoins_when_that_is_undone() {
+fn check_ban_and_return(arguments: &str) {
     let home = lab::home();
     let home = home.path();
-    let _cluster = up(home, "lab", "lab.toml");
+    let _cluster = up(home, "lab", arguments);
     let count = |wanted: usize| move |list: &Value| list.as_array().unwrap().len() == wanted;
 
     output_of(home, "rpc lab_misbehave how=forged-payments seconds=600 --node lab/n0");
@@ -91,12 +90,27 @@ fn misbehaving_node_is_banned_and_rejoins_when_that_is_undone() {
 }
 
 #[test]
+fn misbehaving_node_is_banned_and_rejoins_when_that_is_undone() {
+    check_ban_and_return("lab.toml");
+}
+
+#[test]
 #[cfg(unix)]
-fn node_in_another_process_refuses_to_misbehave() {
+fn node_in_another_process_misbehaves_and_rejoins_too() {
+    check_ban_and_return("lab.toml --processes");
+}
+
+#[test]
+fn mining_of_a_member_can_be_set_twice_and_is_no_fault() {
     let home = lab::home();
     let home = home.path();
-    let _cluster = up(home, "lab", "lab.toml --processes");
+    let _cluster = up(home, "lab", "lab.toml");
 
-    assert!(error_of(home, "rpc lab_misbehave how=spam --node lab", 1).contains("--processes"));
-    assert_eq!(json_of(home, "rpc lab_faults --node lab"), Value::Array(Vec::new()));
+    for (method, rate) in [("mining_start hashes_per_second=77", Value::from(77)), ("mining_stop", Value::Null)] {
+        for _ in 0..2 {
+            assert_eq!(json_of(home, &format!("rpc {method} --node lab/n1")), true);
+            assert_eq!(json_of(home, "rpc mining_status --node lab/n1")["hashes_per_second"], rate);
+        }
+    }
+    assert!(error_of(home, "rpc lab_undo --node lab", 1).contains("nothing to undo"));
 }

@@ -3,7 +3,7 @@
 #![cfg(unix)]
 
 use crate::common::{TIMEOUT, rumormill};
-use rumormill_node::proto::Event;
+use rumormill_node::proto::{self, Event};
 use rumormill_scenario::{Backend, NodeAction, Preset, RunDirectory, SocketBackend};
 use rustix::process::{Pid, Signal, kill_process};
 use serde_json::Value;
@@ -76,6 +76,25 @@ fn wait_for(events: &Receiver<(u32, Event)>, what: &str, mut is_wanted: impl FnM
             return;
         }
     }
+}
+
+#[test]
+fn process_tells_the_id_of_its_message() {
+    let directory = tempfile::tempdir().unwrap();
+    let (mut backend, _, events) = start_backend(directory.path());
+
+    // On a busy machine, an answer can come too late. It must not pass for that of the next message, which is longer.
+    for size in 1..100 {
+        let publish = proto::Command::Publish { topic: "test".to_owned(), kind: "message".to_owned(), data: vec![0; size] };
+        if let Some(sent) = backend.originate(0, publish).unwrap() {
+            return wait_for(
+                &events,
+                "the message",
+                |_, event| matches!(*event, Event::Published { id, bytes, .. } if id == sent && bytes == size),
+            );
+        }
+    }
+    panic!("the process never answers");
 }
 
 #[test]

@@ -112,3 +112,12 @@ async fn payment_is_submitted_and_found_without_the_methods_for_payments() {
         assert_eq!(payment.waiting, height.is_none());
     }
 }
+
+#[tokio::test]
+async fn message_is_published_without_an_id() {
+    let client = client_of(json!({ "net_publish": true })).await;
+    assert_eq!(client.net_broadcast("chat", "line", "hello").await.unwrap(), None);
+
+    let refusing = client_of(json!({})).await;
+    assert!(refusing.net_broadcast("chat", "line", "hello").await.is_err());
+}

@@ -1,6 +1,8 @@
 //! Messages with receipts.
 
 use super::*;
+use rumormill_node::proto::Event;
+use rumormill_node::wire::limits::MAX_TEXT;
 
 /// A node that has connected to the server's.
 pub(super) async fn peer_of(server: &Server) -> Node {
@@ -77,4 +79,21 @@ async fn message_without_a_receipt_needs_a_connected_peer() {
     let error = client.call::<Value>("net_send", message).await.unwrap_err().to_string();
     assert!(error.contains("is not connected"), "{error}");
     server.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn broadcast_returns_the_id_under_which_the_message_spreads() {
+    let server = Server::start_with(patient()).await;
+    let client = server.client().await;
+    let mut events = server.node.events();
+
+    let error = client.net_broadcast(&"a".repeat(MAX_TEXT + 1), "line", "hello").await.unwrap_err().to_string();
+    assert!(error.contains("limited to"), "{error}");
+
+    let sent = client.net_broadcast(&"a".repeat(MAX_TEXT), "line", "hello").await.unwrap();
+    loop {
+        if let Event::Published { id, .. } = tokio::time::timeout(TIMEOUT, events.next()).await.unwrap().unwrap() {
+            return assert_eq!(sent, Some(id));
+        }
+    }
 }

@@ -136,6 +136,48 @@ fn ban_for_a_block_that_arrives_after_the_misconduct_is_lifted_too() {
 }
 
 #[test]
+fn spam_of_any_length_leaves_no_trouble() {
+    // It ends before the first ban, during it, between the two, and during the second one.
+    for seconds in [6, 18, 30, 50] {
+        let mut game = Game::after(20);
+        game.send(misbehave(Misconduct::Spam, seconds));
+        game.wait((seconds + 5) * SECOND);
+
+        assert_eq!(game.now.problems, [], "after {seconds} s");
+        assert_eq!(game.now.nodes[3].peers.len(), 2, "after {seconds} s");
+        for peer in game.now.nodes.iter().flat_map(|node| &node.peers) {
+            assert!(peer.reputation >= 0.0, "{} after {seconds} s", peer.reputation);
+        }
+    }
+}
+
+#[test]
+fn pardon_waits_for_a_peer_that_is_down_and_leaves_a_ban_by_the_user() {
+    let mut game = Game::after(20);
+    game.send(misbehave(Misconduct::ForgedPayments, 600));
+    // By then, the bans last ten minutes.
+    game.wait(150 * SECOND);
+    let id = game.now.nodes[3].id.clone();
+    game.send(UserCommand::Ban { node: 4, id, name: "n3".to_owned(), duration: Some(600 * SECOND) });
+    game.send(UserCommand::inject(Fault::Leave(2.into()), Some(100 * SECOND)));
+
+    game.send(RunCommand::Behave(3));
+    game.wait(105 * SECOND);
+    let peers: Vec<_> = game.now.nodes[3].peers.iter().map(|peer| &peer.name).collect();
+    assert_eq!(peers, ["n2"]);
+}
+
+#[test]
+fn payment_that_the_node_rejects_is_refused_and_not_saved() {
+    let mut game = Game::after(1);
+    let to = game.now.nodes[1].id.clone();
+    let answer = game.send(UserCommand::Pay { node: 0, to, name: "n1".to_owned(), amount: u64::MAX / 2, fee: 1 });
+
+    assert!(answer.starts_with("n0: "), "{answer}");
+    assert_eq!(game.run.manual_changes(), []);
+}
+
+#[test]
 fn misconduct_is_bounded_and_refused_with_a_reason() {
     let mut game = Game::after(1);
     let longest = MAX_MISCONDUCT.as_secs() as u32;
@@ -234,6 +276,19 @@ fn double_spend_ends_when_it_is_undone_or_its_attacker_dies() {
         game.within(10, is_whole);
         assert!(!has_reversal(&game.now));
     }
+}
+
+#[test]
+fn double_spend_with_its_own_hash_power_borrows_none_and_can_be_undone() {
+    let mut game = Game::after(20);
+    let before = game.speeds();
+    let attack = Fault::DoubleSpend { attacker: 3, attempt: DoubleSpend::against(2) };
+    assert_eq!(game.inject(attack), "double spend of n3 against n2");
+    assert_eq!(game.speeds(), before);
+    assert!(game.now.nodes[3].spends_twice());
+
+    game.send(RunCommand::UndoLatest);
+    game.within(1, |now| now.nodes[3].adversary.is_none());
 }
 
 #[test]

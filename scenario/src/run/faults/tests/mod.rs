@@ -6,6 +6,7 @@ use crate::values::LinkChange;
 use rumormill_node::proto::Command;
 
 mod random;
+mod undo;
 
 const S: Duration = Duration::from_secs(1);
 const MS: Duration = Duration::from_millis(1);

@@ -5,8 +5,10 @@ mod table;
 
 use rand::rngs::ChaCha8Rng;
 use rand::{RngExt, SeedableRng};
+use rumormill_node::chain::NodeId;
+use rumormill_node::proto::Mining;
 use rumormill_ui::{Gesture, KeyCode};
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 use table::{FRAME, Table, play};
 
@@ -136,9 +138,29 @@ fn chain_says_while_the_difficulty_is_adjusting() {
         }
         assert!(!table.screen().contains("adjusting"), "{}", table.screen());
 
+        table.assert_shows("u undo power of n0");
         table.type_in("u").unwrap().unwrap();
         table.pass(FRAME);
         table.assert_shows("x slower for now");
+    });
+}
+
+#[test]
+fn undo_passes_over_a_message_and_does_what_the_footer_says() {
+    play(6, (80, 24), |table| {
+        for keys in ["p\n", "T", "jjjM"] {
+            table.type_in(keys).unwrap().unwrap();
+        }
+        table.pass(FRAME);
+        table.assert_shows("u undo payments off");
+        assert!(!table.shown.sends_sample_payments);
+
+        undo_offered(table);
+        table.assert_shows("u undo partition");
+        assert!(table.shown.sends_sample_payments);
+
+        undo_offered(table);
+        assert!(!table.screen().contains("u undo"), "{}", table.screen());
     });
 }
 
@@ -160,7 +182,7 @@ fn act_at_random(table: &mut Table<'_>, rng: &mut ChaCha8Rng) {
         answer = table.press(KeyCode::Enter);
     }
 
-    let Some(Ok(text) | Err(text)) = answer else {
+    let Some(answer) = answer else {
         // The dashboard has refused it, or has only changed the selection.
         assert_ne!(table.screen(), before, "nothing has come of\n{menu}");
         if table.screen().contains("Esc cancels") {
@@ -169,6 +191,7 @@ fn act_at_random(table: &mut Table<'_>, rng: &mut ChaCha8Rng) {
         return;
     };
 
+    let text = answer.unwrap_or_else(|refusal| panic!("{refusal}, although it is offered in\n{menu}")).text;
     let is_followed = |line: String| line.contains(&text) || line.starts_with(['★', '◆', '◐', '●']);
     // A consequence can take the line at once, as when the removed node was in the middle of a fault.
     let is_listed = |screen: String| screen.matches(&text).count() > before.matches(&text).count();
@@ -176,28 +199,55 @@ fn act_at_random(table: &mut Table<'_>, rng: &mut ChaCha8Rng) {
     assert!(is_shown, "{text:?} isn't shown after\n{menu}\n{}", table.screen());
 }
 
-/// Undoes everything, and follows the advice that brings a node back.
-fn undo_all(table: &mut Table<'_>) {
-    for _ in 0..200 {
-        let Err(reason) = table.type_in("u").unwrap() else { continue };
-        if reason.ends_with("nothing to undo") {
-            return;
-        }
-        if let Some((_, advice)) = reason.split_once("type :fault") {
-            let command = advice.split(". ").next().unwrap();
-            table.type_in(&format!(":fault{command}\n")).unwrap().unwrap();
-        }
+/// Presses `u`, which has to undo what the menu says it will. Returns whether there was anything.
+fn undo_offered(table: &mut Table<'_>) -> bool {
+    table.type_in("f");
+    let is_offered = table.screen().contains("u Undo ");
+    let offered = table.shown.host.next_undo.clone();
+    let answer = table.type_in("u").unwrap();
+    table.pass(FRAME);
+
+    assert_eq!(answer.is_ok(), is_offered, "{answer:?}");
+    if let Ok(receipt) = answer {
+        assert!(receipt.text.contains(&offered.unwrap().text), "{}", receipt.text);
     }
-    panic!("undoing never ends:\n{}", table.screen());
+    is_offered
+}
+
+/// Undoes everything, and then reverses what `u` passes over: nodes that have been added or removed.
+fn undo_all(table: &mut Table<'_>) {
+    while undo_offered(table) {}
+
+    let present: Vec<u32> = table.shown.nodes.iter().map(|node| node.index).collect();
+    for node in (0..8).filter(|node| !present.contains(node)) {
+        table.type_in(&format!(":fault add=n{node} to=n{}\n", (node + 1) % 8)).unwrap().unwrap();
+    }
+    for node in present.into_iter().filter(|node| *node >= 8) {
+        table.type_in(&format!(":remove n{node}\n")).unwrap().unwrap();
+    }
+}
+
+/// The peers and the hash rate of each running node.
+fn setup(table: &Table<'_>) -> BTreeMap<NodeId, (Vec<NodeId>, Option<Mining>)> {
+    let truth = table.truth.borrow();
+    truth.simulation().nodes().map(|node| (node.id(), (node.ready_peers(), node.mining()))).collect()
 }
 
 fn play_at_random(seed: u64) {
     println!("seed {seed}");
     play(seed, (130, 40), |table| {
         let mut rng = ChaCha8Rng::seed_from_u64(seed);
+        let untouched = setup(table);
         for _ in 0..20 {
             act_at_random(table, &mut rng);
-            for _ in 0..rng.random_range(0..12) {
+            if rng.random_ratio(1, 5) {
+                undo_offered(table);
+            }
+            // Most faults expire within a minute.
+            if rng.random_ratio(1, 8) {
+                table.pass(Duration::from_secs(rng.random_range(10..60)));
+            }
+            for _ in 0..rng.random_range(1..12) {
                 table.next_line();
             }
         }
@@ -207,18 +257,18 @@ fn play_at_random(seed: u64) {
             table.pass(Duration::from_secs(1));
             let truth = table.truth.borrow();
             let tips: Vec<_> = truth.simulation().nodes().map(|node| node.ledger().tip().id).collect();
-            let is_linked = truth.simulation().nodes().all(|node| !node.ready_peers().is_empty());
-            if is_linked && tips.len() == table.shown.nodes.len() && tips.iter().all(|tip| *tip == tips[0]) {
+            if setup(table) == untouched && tips.len() == table.shown.nodes.len() && tips.iter().all(|tip| *tip == tips[0]) {
                 return;
             }
         }
+        assert_eq!(setup(table), untouched);
         panic!("the nodes don't agree:\n{}", table.screen());
     });
 }
 
 #[test]
 #[ignore = "slow: .ci/run runs it"]
-fn random_actions_are_shown_or_refused_and_the_nodes_agree_once_they_are_undone() {
+fn random_actions_are_shown_and_undoing_them_restores_links_and_hash_rates() {
     for seed in 0..4 {
         play_at_random(seed);
     }

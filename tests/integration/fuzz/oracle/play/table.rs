@@ -2,13 +2,13 @@
 
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
-use rumormill_node::chain::NodeId;
-use rumormill_node::proto::{Counters, EventSink, Time};
+use rumormill_node::chain::{Hash256, NodeId};
+use rumormill_node::proto::{Command, Counters, EventSink, Time};
 use rumormill_scenario::preset::EngineKind;
-use rumormill_scenario::state::model::{Misconduct, Snapshot};
+use rumormill_scenario::state::model::{Answer, HostReport, Misconduct, RunSnapshot};
 use rumormill_scenario::state::{RunEvent, RunInfo, RunState};
 use rumormill_scenario::{
-    Backend, CommandRequest, NodeAction, NodeFactory, Plan, Preset, Readers, RunListener, RunSettings, Scenario, ScenarioRunner,
+    Backend, NodeAction, NodeFactory, Plan, Preset, Readers, RunListener, RunSettings, Scenario, ScenarioRunner,
     SimulationBackend, Speed, supported_controls,
 };
 use rumormill_ui::{App, Gesture, Input, Key, KeyCode, Options, Switching};
@@ -20,18 +20,28 @@ use std::time::Duration;
 /// The time between two snapshots.
 pub(super) const FRAME: Duration = Duration::from_millis(250);
 
-struct Audience(Mutex<RunState>);
+struct Audience {
+    state: Mutex<RunState>,
+    last_answer: Mutex<Option<Answer>>,
+}
 
 impl RunListener for Audience {
     fn control(&self, at: Time, control: RunEvent) {
-        self.0.lock().unwrap().apply(at, &control);
+        self.state.lock().unwrap().apply(at, &control);
+    }
+
+    fn report(&self, report: HostReport) {
+        if let HostReport::Answer(answer) = &report {
+            *self.last_answer.lock().unwrap() = Some(answer.clone());
+        }
+        self.state.lock().unwrap().report(report);
     }
 }
 
 pub(super) struct Table<'a> {
     pub truth: &'a RefCell<SimulationBackend>,
     pub app: App,
-    pub shown: Arc<Snapshot>,
+    pub shown: RunSnapshot,
     runner: ScenarioRunner<'a>,
     audience: Arc<Audience>,
     size: Rect,
@@ -47,23 +57,24 @@ pub(super) fn play(seed: u64, (columns, rows): (u16, u16), game: impl FnOnce(&mu
 
     let mut state = RunState::new(&RunInfo::new(&preset, 8, backend.start_time(), Speed::REAL));
     state.base.controls = supported_controls(EngineKind::Simulation, false);
-    let audience = Arc::new(Audience(Mutex::new(state)));
+    let audience = Arc::new(Audience { state: Mutex::new(state), last_answer: Mutex::default() });
     let for_events = Arc::clone(&audience);
 
     let settings = RunSettings { readers: Readers { observers: true, ..Readers::default() }, ..RunSettings::default() };
-    // A dashboard waives the expectations once the user plays, but not for a caller that waits for the answers.
+    // Playing would miss them.
     let mut plan = Plan::new(&preset);
     plan.expectations.clear();
 
     let mut runner = Scenario::new(&mut backend, &plan)
         .settings(settings)
-        .sink(Arc::new(move |event| for_events.0.lock().unwrap().observe(&event)))
+        .sink(Arc::new(move |event| for_events.state.lock().unwrap().observe(&event)))
         .listener(audience.clone())
         .into_runner();
     runner.start();
 
     let size = Rect::new(0, 0, columns, rows);
-    let mut table = Table { truth: &truth, app: App::new(Options::default()), shown: Arc::default(), runner, audience, size };
+    let mut table =
+        Table { truth: &truth, app: App::new(Options::default()), shown: RunSnapshot::default(), runner, audience, size };
     table.app.set_switching(Switching::Allowed);
     table.pass(Duration::from_secs(40));
     game(&mut table);
@@ -78,8 +89,8 @@ impl Table<'_> {
             self.runner.turn();
         }
 
-        let run = self.audience.0.lock().unwrap().run_snapshot(self.truth.borrow().start_time() + until);
-        self.shown = Arc::clone(&run.snapshot);
+        let run = self.audience.state.lock().unwrap().run_snapshot(self.truth.borrow().start_time() + until);
+        self.shown = run.clone();
         self.app.set_run_snapshot(run);
         self.app.animate(time);
     }
@@ -101,18 +112,17 @@ impl Table<'_> {
     }
 
     /// Returns the run's answer, if the dashboard has sent a command.
-    pub(super) fn respond(&mut self, gesture: &Gesture) -> Option<Result<String, String>> {
-        let (request, mut reply) = CommandRequest::awaited(self.app.respond(gesture)?);
-        self.runner.handle_command(request);
-        reply.try_recv().ok()
+    pub(super) fn respond(&mut self, gesture: &Gesture) -> Option<Answer> {
+        self.runner.handle_command(self.app.command_for(gesture)?.into());
+        self.audience.last_answer.lock().unwrap().take()
     }
 
-    pub(super) fn press(&mut self, code: KeyCode) -> Option<Result<String, String>> {
+    pub(super) fn press(&mut self, code: KeyCode) -> Option<Answer> {
         self.respond(&Input::Key(Key { code, control: false }).into())
     }
 
     /// Types a text, with a line feed for Enter.
-    pub(super) fn type_in(&mut self, text: &str) -> Option<Result<String, String>> {
+    pub(super) fn type_in(&mut self, text: &str) -> Option<Answer> {
         let code = |character| if character == '\n' { KeyCode::Enter } else { KeyCode::Char(character) };
         text.chars().map(|character| self.press(code(character))).last().flatten()
     }
@@ -128,7 +138,7 @@ impl Table<'_> {
         panic!("no {text:?} in\n{screen}");
     }
 
-    pub(super) fn click(&mut self, text: &str) -> Option<Result<String, String>> {
+    pub(super) fn click(&mut self, text: &str) -> Option<Answer> {
         let (column, row) = self.find(text);
         self.respond(&Input::Click { column, row }.into())
     }
@@ -172,6 +182,14 @@ impl Backend for Shared<'_> {
 
     fn set_misconduct(&mut self, node: u32, misconduct: Option<Misconduct>) -> Result<(), String> {
         self.0.borrow_mut().set_misconduct(node, misconduct)
+    }
+
+    fn pardon(&mut self, node: u32, peer: NodeId) {
+        self.0.borrow_mut().pardon(node, peer);
+    }
+
+    fn originate(&mut self, node: u32, command: Command) -> Result<Option<Hash256>, String> {
+        self.0.borrow_mut().originate(node, command)
     }
 
     fn read(&mut self, node: u32, counters: Counters) {

@@ -1,0 +1,225 @@
+//! Any order of commands, expiries and undos, checked against what a backend would have been told.
+
+use super::*;
+use crate::preset::DoubleSpend;
+use crate::state::model::{HostCommand, Misconduct};
+use rand::rngs::ChaCha8Rng;
+use rand::{RngExt, SeedableRng};
+
+const RATES: [u64; 4] = [100, 300, 0, 50];
+
+/// Four nodes in a line, of which three mine.
+fn line() -> Plan {
+    let mut plan = Plan { hash_rates: RATES.to_vec(), has_proof_of_work: true, block_time: S, added_links: base(), ..plan() };
+    (plan.links, plan.others) = plan.links.into_iter().partition(|((from, to), _)| from.abs_diff(*to) == 1);
+    plan
+}
+
+/// The nodes as the scheduler's actions and orders have left them.
+#[derive(Clone, Debug, Default, PartialEq)]
+struct Nodes {
+    /// `None` while a node is down.
+    rates: [Option<u64>; 4],
+    paused: [bool; 4],
+    misconduct: [Option<Misconduct>; 4],
+    links: BTreeMap<(u32, u32), LinkConditions>,
+}
+
+impl Nodes {
+    fn follow(&mut self, scheduler: &mut FaultScheduler) {
+        for (node, order) in scheduler.orders.drain(..) {
+            if let NodeOrder::Conduct(misconduct) = order {
+                self.misconduct[node as usize] = misconduct;
+            }
+        }
+
+        for action in std::mem::take(&mut scheduler.actions) {
+            let Action::Control(node, action) = action else { continue };
+            let index = node as usize;
+            match action {
+                NodeAction::Start => self.rates[index] = Some(RATES[index]),
+                NodeAction::Kill => {
+                    self.rates[index] = None;
+                    scheduler.on_node_down(node);
+                }
+                NodeAction::Pause(paused) => self.paused[index] = paused,
+                NodeAction::SetLink { to, conditions } if node.abs_diff(to) == 1 => {
+                    self.links.insert((node, to), conditions);
+                }
+                NodeAction::Command(Command::Mine(mining)) if self.rates[index].is_some() => {
+                    self.rates[index] = Some(mining.map_or(0, |mining| mining.tries_per_second));
+                }
+                _ => {}
+            }
+        }
+    }
+}
+
+/// Everything that a command can change.
+fn state(scheduler: &FaultScheduler) -> String {
+    let FaultScheduler { in_force, applied, linked, last_number, manual, history, omitted, actions, orders, .. } = scheduler;
+    let network = (in_force.iter(), applied, linked, scheduler.network(), scheduler.next_due());
+    let records = (last_number, manual.len(), history.len(), omitted, actions, orders);
+    format!("{network:?} {records:?}")
+}
+
+fn attack(attacker: u32, victim: u32, share: Option<u32>) -> HostCommand {
+    HostCommand::DoubleSpend { attacker, attempt: DoubleSpend::against(victim), share }
+}
+
+fn power(node: u32, share: u32) -> HostCommand {
+    HostCommand::inject(Fault::HashPower { share, node }, None)
+}
+
+/// It may name n4, which doesn't exist.
+fn random_command(rng: &mut ChaCha8Rng, scheduler: &FaultScheduler) -> HostCommand {
+    let node = rng.random_range(0..5);
+    let other = rng.random_range(0..4);
+    let time = rng.random_range(0..200) * S;
+    let duration = rng.random_bool(0.5).then_some(time);
+    let share = rng.random_range(0..=4) * 250_000;
+
+    match rng.random_range(0..19) {
+        0 => HostCommand::inject(Fault::Kill(node.into()), duration),
+        1 => HostCommand::inject(Fault::Pause(node.into()), duration),
+        2 => HostCommand::inject(Fault::Restart(node.into()), None),
+        3 => HostCommand::inject(Fault::separate([node]), duration),
+        4 => HostCommand::inject(change(node, other, latency(500)), duration),
+        5 => HostCommand::inject(Fault::Connect { from: node, to: other }, duration),
+        6 => HostCommand::inject(Fault::Unlink { from: node, to: other }, None),
+        7 => power(node, share),
+        8 => attack(node, other, Some(share)),
+        9 => attack(node, other, None),
+        10 => HostCommand::Misbehave { node, how: Misconduct::Spam, duration: time },
+        11 => HostCommand::Mining { node: None, is_on: rng.random(), rate: None },
+        12 => HostCommand::Mining { node: Some(node), is_on: rng.random(), rate: duration.map(|_| 77) },
+        13 => HostCommand::ToggleTraffic,
+        14 => HostCommand::Behave(node),
+        15 => HostCommand::Undo(Some(rng.random_range(0..=scheduler.last_number))),
+        16 => HostCommand::ClearFaults,
+        // A frozen screen may offer any entry.
+        17 => HostCommand::UndoLatest(scheduler.in_force.iter().nth(other as usize).map(|entry| entry.id)),
+        _ => HostCommand::UndoLatest(None),
+    }
+}
+
+#[test]
+fn undoing_everything_restores_the_network_and_a_refusal_changes_nothing() {
+    let mut refusals = 0;
+    for seed in 0..200 {
+        let mut rng = ChaCha8Rng::seed_from_u64(seed);
+        let mut scheduler = FaultScheduler::new(&line());
+        let mut nodes = Nodes::default();
+        scheduler.start();
+        nodes.follow(&mut scheduler);
+        let untouched = nodes.clone();
+        let links = scheduler.link_lines();
+
+        let mut now = Duration::ZERO;
+        for _ in 0..40 {
+            let command = random_command(&mut rng, &scheduler);
+            let before = state(&scheduler);
+            if scheduler.perform(now, &command).is_err() {
+                assert_eq!(state(&scheduler), before, "seed {seed}: {command:?}");
+                refusals += 1;
+            }
+            nodes.follow(&mut scheduler);
+
+            now += rng.random_range(0..40) * S;
+            scheduler.follow_up(now);
+            scheduler.advance(now);
+            nodes.follow(&mut scheduler);
+        }
+
+        while let Some(offered) = scheduler.next_undo() {
+            let receipt = scheduler.perform(now, &HostCommand::UndoLatest(offered.id)).unwrap();
+            assert!(receipt.text.contains(&offered.text), "seed {seed}: {receipt:?} after {offered:?}");
+        }
+        nodes.follow(&mut scheduler);
+        assert_eq!(nodes, untouched, "seed {seed}");
+        assert_eq!(scheduler.link_lines(), links, "seed {seed}");
+        assert_eq!(scheduler.next_due(), None, "seed {seed}");
+    }
+    assert!((1_000..7_000).contains(&refusals), "{refusals}");
+}
+
+#[test]
+fn undo_of_a_fault_that_has_just_expired_leaves_the_one_before() {
+    let mut scheduler = started(&line());
+    scheduler.inject(S, Fault::Kill(0.into()), None).unwrap();
+    scheduler.inject(S, Fault::Kill(1.into()), Some(S)).unwrap();
+    let undo = HostCommand::UndoLatest(scheduler.next_undo_id());
+
+    scheduler.advance(2 * S);
+    assert_eq!(scheduler.perform(2 * S, &undo).unwrap_err().to_string(), "that has ended already, so nothing was undone");
+    assert!(!scheduler.is_running(0));
+}
+
+#[test]
+fn change_by_the_script_outlasts_the_users_earlier_ones() {
+    let rate = entry(5, Fault::HashPower { share: 500_000, node: 0 }, None);
+    let link = entry(5, Fault::Connect { from: 2, to: 0 }, None);
+    let mut scheduler = started(&Plan { timeline: vec![rate, link], ..line() });
+    scheduler.perform(S, &power(0, 900_000)).unwrap();
+    scheduler.inject(S, Fault::Connect { from: 0, to: 2 }, None).unwrap();
+    scheduler.perform(S, &attack(0, 1, Some(750_000))).unwrap();
+
+    scheduler.advance(500 * S);
+    assert_eq!(scheduler.miners.applied_rate(0), 350);
+    assert_eq!(scheduler.next_undo(), None);
+}
+
+#[test]
+fn later_run_gets_no_borrowed_hash_power() {
+    let mut scheduler = started(&line());
+    scheduler.perform(S, &attack(0, 1, Some(750_000))).unwrap();
+
+    assert_eq!(scheduler.miners.applied_rate(0), 1_050);
+    assert_eq!(scheduler.network().nodes[0].hash_rate, None);
+}
+
+#[test]
+fn change_beyond_the_last_hundred_stays() {
+    let mut scheduler = started(&line());
+    scheduler.perform(S, &power(0, 500_000)).unwrap();
+    for _ in 0..100 {
+        scheduler.perform(S, &power(0, 900_000)).unwrap();
+    }
+
+    while scheduler.perform(S, &HostCommand::UndoLatest(None)).is_ok() {}
+    assert_eq!(scheduler.miners.applied_rate(0), 350);
+}
+
+#[test]
+fn hash_power_without_other_miners_is_a_share_of_the_planned_one_and_is_saved() {
+    let mut scheduler = started(&line());
+    scheduler.perform(S, &HostCommand::Mining { node: None, is_on: false, rate: None }).unwrap();
+    scheduler.perform(2 * S, &power(2, 500_000)).unwrap();
+    assert_eq!(scheduler.miners.applied_rate(2), 225);
+
+    let mut again = started(&Plan { timeline: scheduler.manual_faults().to_vec(), ..line() });
+    again.advance(2 * S);
+    assert_eq!(again.actions, scheduler.actions);
+}
+
+#[test]
+fn hash_power_starts_a_cluster_that_has_no_miners() {
+    let mut scheduler = started(&plan());
+    scheduler.perform(S, &power(2, 500_000)).unwrap();
+    assert!(matches!(scheduler.actions[..], [Action::Control(2, NodeAction::Command(Command::Mine(Some(_))))]));
+}
+
+#[test]
+fn stopped_payments_stay_stopped_after_the_grace_period() {
+    let traffic = TrafficRate { transactions_per_second: 5.0, ..TrafficRate::default() };
+    let mut scheduler = started(&Plan { traffic, ..line() });
+    scheduler.perform(Duration::ZERO, &HostCommand::ToggleTraffic).unwrap();
+    scheduler.begin_grace_period();
+    scheduler.end_grace_period(S);
+    scheduler.advance(10 * S);
+    assert_eq!(scheduler.actions, []);
+
+    scheduler.perform(10 * S, &HostCommand::ToggleTraffic).unwrap();
+    scheduler.advance(20 * S);
+    assert!((30..70).contains(&scheduler.actions.len()), "{}", scheduler.actions.len());
+}
