@@ -45,6 +45,8 @@
 //! | `net` | the TCP driver |
 //! | [`sim`] | the simulation |
 //! | [`store`] | stores for blocks, keys and addresses |
+//!
+//! Items that this documentation hides are for Rumormill's own crates, and may change in any version.
 
 #![forbid(unsafe_code)]
 #![warn(missing_docs)]

@@ -87,6 +87,8 @@
 //! | [`class`] | nodes on other machines that join a common dashboard |
 //!
 //! Without the feature `tcp` there are only simulations, and the crate compiles to WebAssembly.
+//!
+//! Items that this documentation hides are for Rumormill's own crates, and may change in any version.
 
 #![forbid(unsafe_code)]
 

@@ -34,6 +34,8 @@
 //! | [`terminal`] | runs the dashboard on a terminal and restores it at the end |
 //!
 //! Each module uses only those before it.
+//!
+//! Items that this documentation hides are for Rumormill's own crates, and may change in any version.
 
 #![forbid(unsafe_code)]
 
