@@ -216,7 +216,7 @@ fn peer_can_be_named_wherever_an_address_is_expected() {
     run.disconnect(500, 0, 2, 2);
     let mut app = showing(run.run_snapshot(1_000));
     let expected = HostCommand::Connect { node: 0, address: "127.0.0.1:8002".to_owned() };
-    assert_eq!(app.command_for(&Gesture::Command("connect :8002".to_owned())), Some(expected.into()));
+    assert_eq!(app.command_for(&Gesture::Command("connect :8002".to_owned())), Some(expected));
 
     assert_eq!(app.command_for(&Gesture::Command("pay 8001 1,50".to_owned())), None);
     assert!(

@@ -322,7 +322,7 @@ fn check_run_key(app: &mut App, action: Action) {
                 Action::Loss => link(LinkChange::loss(200_000)),
                 _ => link(LinkChange::bandwidth(50_000)),
             };
-            assert_eq!(act(app, Action::Confirm), Some(wanted.into()));
+            assert_eq!(act(app, Action::Confirm), Some(wanted));
             assert_eq!(app.input_mode(), InputMode::View(ViewId::Cluster));
         }
         Action::Restart => assert_eq!(act(app, action), Some(HostCommand::inject(Fault::Restart(0.into()), None))),

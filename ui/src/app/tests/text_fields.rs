@@ -161,7 +161,7 @@ fn editing_keys_stay_in_a_number_and_others_follow_esc() {
 fn pasted_command_may_have_its_colon() {
     let kill = HostCommand::inject(Fault::Kill(3.into()), Some(Duration::from_secs(9)));
     for input in [":\x1b[200~:kill n3 9s\n\x1b[201~\r", "::kill n3 9s\r"] {
-        assert_eq!(send(&mut app(), input), [kill.clone().into()]);
+        assert_eq!(send(&mut app(), input), std::slice::from_ref(&kill));
     }
 
     for (pasted, expected) in [(" :kill", "kill"), (":8081", ":8081")] {
