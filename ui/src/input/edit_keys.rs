@@ -85,6 +85,6 @@ fn double_spend(ui: &UiState, victim: u32) -> Outcome {
         command = HostCommand::DoubleSpend { attacker: attacker.index, attempt: DoubleSpend::against(victim), share: None };
     }
     let mut popup = PopUp::new(title, command);
-    popup.warnings.push("More power helps, but even 30% often wins if the victim waits 1 block".to_owned());
+    popup.warnings.push("More power helps, but even 30% often beats a wait of 1 block".to_owned());
     Outcome::Prompt(popup)
 }

@@ -216,7 +216,7 @@ fn commands_name_their_words_and_their_other_names() {
 fn double_spend_offers_enough_hash_power() {
     let mut app = app_of(ring());
     keys(&mut app, "!");
-    assert!(text(&drawn(&mut app, 80, 24)).contains("More power helps, but even 30% often wins if the victim waits 1 block"));
+    assert!(text(&drawn(&mut app, 80, 24)).contains("More power helps, but even 30% often beats a wait of 1 block"));
     assert!(matches!(keys(&mut app, "\n"), Some(HostCommand::DoubleSpend { attacker: 0, share: Some(750_000), .. })));
 }
 
