@@ -3,7 +3,7 @@
 use super::App;
 use crate::keys::{Gesture, Input};
 use crate::state::host::Host;
-use rumormill_scenario::state::model::{RunCommand, Snapshot, UserCommand};
+use rumormill_scenario::state::model::{HostCommand, RunCommand, Snapshot, UserCommand};
 use std::sync::Arc;
 
 /// A program that takes a [`RunCommand`].
@@ -14,11 +14,20 @@ pub(crate) const RUN_COMMAND_HOST: Host =
 pub(crate) const USER_COMMAND_HOST: Host =
     Host { takes: |command| command.clone().into_user_command(0).is_some(), keeps_time: false };
 
+/// What a program that takes a [`RunCommand`] gets for a command, while this snapshot is shown.
+pub(crate) fn to_run_command(command: HostCommand, shown: &Snapshot) -> Option<RunCommand> {
+    // It has to pass a `UserCommand` on to a class.
+    if shown.ranking.is_some() {
+        return command.into_user_command(shown.next_index()).map(RunCommand::User);
+    }
+    command.into_run_command(shown.next_index())
+}
+
 impl App {
     /// Handles whatever the user does. Returns the command that the run has to carry out, if any.
     pub fn respond(&mut self, gesture: &Gesture) -> Option<RunCommand> {
         self.set_host(RUN_COMMAND_HOST);
-        self.command_for(gesture)?.into_run_command(self.shown().next_index())
+        to_run_command(self.command_for(gesture)?, self.shown())
     }
 
     /// The command that autoplay has for the run, once. Ask for it after [`animate`](Self::animate).

@@ -1,7 +1,7 @@
 //! Runs the dashboard for a program that takes released commands.
 
 use super::{Program, open};
-use crate::app::compat::{RUN_COMMAND_HOST, USER_COMMAND_HOST};
+use crate::app::compat::{RUN_COMMAND_HOST, USER_COMMAND_HOST, to_run_command};
 use crate::app::options::Options;
 use crate::state::Switching;
 use rumormill_scenario::preset::gallery::Choice;
@@ -35,7 +35,7 @@ pub fn show(
         latest: &mut latest,
         should_stop,
         on_command: &mut |command: HostCommand, shown: &Snapshot| {
-            if let Some(command) = command.into_run_command(shown.next_index()) {
+            if let Some(command) = to_run_command(command, shown) {
                 on_command(command);
             }
         },

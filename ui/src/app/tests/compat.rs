@@ -1,11 +1,11 @@
-//! The entry points of earlier releases, which take plain snapshots and return only a `UserCommand`.
+//! The entry points of earlier releases, which take plain snapshots or return a released command.
 
 #![allow(deprecated, reason = "they are the subject of these tests")]
 
 use super::*;
 use rumormill_scenario::preset::{DoubleSpend, Fault};
 use rumormill_scenario::state::RunEvent;
-use rumormill_scenario::state::model::UserCommand;
+use rumormill_scenario::state::model::{RunCommand, UserCommand};
 use rumormill_scenario::values::Selection;
 
 fn older_program(snapshot: Arc<Snapshot>) -> App {
@@ -56,6 +56,28 @@ fn keys_send_the_commands_of_earlier_releases() {
     ] {
         assert_eq!(handle(&mut older_cluster(), keys), Some(command), "{keys}");
     }
+}
+
+#[test]
+fn respond_returns_the_commands_of_its_release() {
+    let attack = Fault::DoubleSpend { attacker: 0, attempt: DoubleSpend::against(1) };
+    for (typed, command) in [
+        ("add n1", UserCommand::inject(Fault::Add { node: 8, to: 1.into() }, None).into()),
+        ("double-spend n1", UserCommand::inject(attack, None).into()),
+        ("mining all off", RunCommand::Mining { node: None, is_on: false }),
+        ("save", UserCommand::SavePreset.into()),
+        ("save demo", RunCommand::SaveAs("demo".to_owned())),
+        ("undo", RunCommand::UndoLatest),
+    ] {
+        assert_eq!(older_cluster().respond(&Gesture::Command(typed.to_owned())), Some(command), "{typed}");
+    }
+}
+
+#[test]
+fn undo_in_a_class_is_a_command_that_a_class_takes() {
+    let class = Snapshot { ranking: Some(Vec::new()), ..snapshots::snapshot(snapshots::TICK) };
+    let command = older_program(Arc::new(class)).respond(&Gesture::Action("undo".to_owned()));
+    assert_eq!(command, Some(UserCommand::Undo(None).into()));
 }
 
 #[test]
