@@ -102,7 +102,8 @@ pub(crate) fn form(ui: &UiState, peer: Option<&Peer>) -> PopUp {
 pub(crate) fn bump(snapshot: &Snapshot, payment: &Payment) -> Result<Outcome, String> {
     let (node, transfer) = replacement(snapshot, payment, "bump")?;
     let title = format!("Bump {}", describe(snapshot, payment));
-    let (command, fields) = (HostCommand::Replace { node, transfer }, [("fee", format::coins(transfer.fee))]);
+    let command = HostCommand::Replace { node, transfer };
+    let fields = [("fee", format::coins(transfer.fee))];
     let mut form = PopUp::form(title, "Miners take the payments with the highest fees first", Some(command), fields);
     if !transfer.is_cancellation() && open_version(snapshot, payment).is_some_and(|version| version.transfer.is_cancellation()) {
         form.warnings.push("It was cancelled. A bump withdraws the cancellation, and pays".to_owned());

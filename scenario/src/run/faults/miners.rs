@@ -94,7 +94,7 @@ impl Miners {
         self.settled.insert(node, self.settled(node).with(setting));
     }
 
-    /// Gives a node that hasn't started yet another rate than the planned one.
+    /// Overrides a node's planned rate before it starts.
     pub(super) fn start_with(&mut self, node: u32, rate: u64) {
         self.settle(node, MinerSetting::Rate(rate));
         self.applied.insert(node, rate);

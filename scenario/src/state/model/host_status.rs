@@ -1,4 +1,4 @@
-//! What a host tells only its own dashboard. Recordings and watchers don't get it, because they haven't sent the commands.
+//! A host's answers and its next undo. Only its own dashboard needs them, so recordings and watchers don't get them.
 
 use super::{Answer, EntryId, FaultKind, FaultLine};
 
@@ -19,7 +19,7 @@ pub enum HostReport {
 #[doc(hidden)]
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct HostStatus {
-    /// The latest last.
+    /// In the order in which they were given.
     answers: Vec<Answer>,
     /// The number of answers since the run began.
     pub answer_count: usize,
