@@ -115,8 +115,9 @@ impl FaultScheduler {
         }
     }
 
-    /// A node loses its secret branch when it ends.
+    /// A node loses its secret branch and its waiting orders when it ends.
     pub(in crate::run) fn on_node_down(&mut self, node: u32) {
+        self.pardons.reopen(node);
         if let Some(race) = self.in_force.double_spend(node) {
             race.ending = Ending::Reached;
         }

@@ -21,17 +21,28 @@ pub(super) struct Pardons {
     cases: SmallMap<(u32, u32), Case>,
 }
 
+/// How far a pardon has got. The id is that of the node that has misbehaved.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Case {
-    /// With the id of the node that has misbehaved.
     Open(NodeId),
-    Ordered,
+    Ordered(NodeId),
     Granted,
 }
 
 impl Pardons {
     pub(super) fn note_reformed(&mut self, node: u32, at: Duration) {
         self.reformed.insert(node, at + AFTERMATH);
+    }
+
+    /// The pardons that a node has yet to grant have to be ordered again.
+    pub(super) fn reopen(&mut self, node: u32) {
+        for (&(_, judge), case) in self.cases.iter_mut() {
+            if judge == node
+                && let Case::Ordered(id) = *case
+            {
+                *case = Case::Open(id);
+            }
+        }
     }
 }
 
@@ -49,7 +60,7 @@ impl FaultScheduler {
             // A backend that knows no pardons only lifts the ban.
             Event::Pardoned { peer } | Event::Unbanned { peer } => {
                 if let Some(culprit) = index(peer)
-                    && let Some(case @ Case::Ordered) = self.pardons.cases.get_mut(&(culprit, judge))
+                    && let Some(case @ Case::Ordered(_)) = self.pardons.cases.get_mut(&(culprit, judge))
                 {
                     *case = Case::Granted;
                 }
@@ -69,9 +80,9 @@ impl FaultScheduler {
             match *case {
                 Case::Open(id) => {
                     self.orders.push((judge, NodeOrder::Pardon(id)));
-                    *case = Case::Ordered;
+                    *case = Case::Ordered(id);
                 }
-                Case::Ordered => {}
+                Case::Ordered(_) => {}
                 Case::Granted => self.actions.push(Action::Connect(culprit, judge)),
             }
             *case != Case::Granted

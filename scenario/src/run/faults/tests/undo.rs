@@ -5,6 +5,8 @@ use crate::preset::DoubleSpend;
 use crate::state::model::{HostCommand, Misconduct};
 use rand::rngs::ChaCha8Rng;
 use rand::{RngExt, SeedableRng};
+use rumormill_node::chain::NodeId;
+use rumormill_node::proto::{ConnectionId, Event, Misbehavior, NodeEvent, ReputationReason, Time};
 
 const RATES: [u64; 4] = [100, 300, 0, 50];
 
@@ -222,4 +224,23 @@ fn stopped_payments_stay_stopped_after_the_grace_period() {
     scheduler.perform(10 * S, &HostCommand::ToggleTraffic).unwrap();
     scheduler.advance(20 * S);
     assert!((30..70).contains(&scheduler.actions.len()), "{}", scheduler.actions.len());
+}
+
+#[test]
+fn pardon_is_repeated_for_a_peer_that_dies_before_granting_it() {
+    let mut scheduler = started(&line());
+    scheduler.perform(S, &HostCommand::Misbehave { node: 0, how: Misconduct::Spam, duration: S }).unwrap();
+    let peer = NodeId([7; 32]);
+    let reason = ReputationReason::Misbehavior(Misbehavior::Spam);
+    let event = Event::Reputation { connection: ConnectionId(1), peer, delta: -500, value: -500, reason };
+    scheduler.observe(&NodeEvent { at: Time::default(), node: 1, event }, &|_| Some(0));
+
+    scheduler.advance(2 * S);
+    scheduler.follow_up(2 * S);
+    assert_eq!(scheduler.orders.last(), Some(&(1, NodeOrder::Pardon(peer))));
+
+    scheduler.inject(2 * S, Fault::Restart(1.into()), None).unwrap();
+    Nodes::default().follow(&mut scheduler);
+    scheduler.follow_up(3 * S);
+    assert_eq!(scheduler.orders, [(1, NodeOrder::Pardon(peer))]);
 }
