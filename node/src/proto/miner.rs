@@ -78,12 +78,7 @@ impl Miner {
     /// Starts mining. A node with bootstrap addresses first waits for a peer for a while, so that it does not fork off from an
     /// old tip.
     pub(super) fn start(&mut self, cx: &mut Context, ledger: &Ledger, mempool: &mut Mempool, conditions: &Conditions) {
-        if self.started.is_none() {
-            self.started = Some(cx.now);
-            if cx.config.mining.is_some() && conditions.has_bootstrap {
-                cx.set_timer(MINING_DELAY, Timer::Mine);
-            }
-        }
+        self.started.get_or_insert(cx.now);
         if !self.is_running {
             self.update(cx, ledger, mempool, conditions);
         }
@@ -188,6 +183,9 @@ impl Miner {
         }
         let has_waited = self.started.is_some_and(|started| cx.now.since(started) >= MINING_DELAY);
         let waits_for_peer = !conditions.has_peers && conditions.has_bootstrap && !has_waited;
+        if waits_for_peer && let Some(started) = self.started {
+            cx.timers.set(started + MINING_DELAY, Timer::Mine);
+        }
         if !is_urgent && (conditions.catching_up_until.is_some() || waits_for_peer) {
             return self.stop(cx);
         }
@@ -326,6 +324,24 @@ mod tests {
         // A node that is not configured with others does not wait.
         let mut miner = Miner::default();
         miner.start(&mut cx, &ledger, &mut mempool, &Conditions { has_bootstrap: false, ..alone });
+        assert_eq!(job(&mut cx), Some(0));
+    }
+
+    #[test]
+    fn node_that_is_told_to_mine_just_after_its_start_also_ends_its_wait() {
+        let (mut cx, ledger, mut mempool, mut miner) = fixture();
+        let alone = Conditions { has_peers: false, ..READY };
+        let mining = cx.config.mining.take();
+        miner.start(&mut cx, &ledger, &mut mempool, &alone);
+
+        cx.now = cx.now + MINING_DELAY / 2;
+        cx.config.mining = mining;
+        miner.update(&mut cx, &ledger, &mut mempool, &alone);
+        assert_eq!(job(&mut cx), None);
+
+        cx.now = cx.now + MINING_DELAY / 2;
+        assert_eq!(cx.timers.pop_due(cx.now), Some(Timer::Mine));
+        miner.on_timer(&mut cx, &ledger, &mut mempool, &alone);
         assert_eq!(job(&mut cx), Some(0));
     }
 
