@@ -316,3 +316,47 @@ fn forgotten_protocol_gets_a_warning_in_every_run() {
     let protocol = "--protocol 'sh idle.sh'";
     assert_eq!([protocol, "", "", protocol].map(warns), [false, true, true, false]);
 }
+
+/// All nodes mine, until n0 stops and n1 gets three times the rate of n2. Then n0 and n1 restart, and n3 joins.
+const MINERS: &str = r#"
+title = "Miners"
+about = "The hash rates change."
+seed = 5
+nodes = { count = 3, mining = { nodes = "all", block_time = "10s", tries_per_second = 100 } }
+topology = { kind = "line" }
+timeline = [
+    { at = "100ms", fault = { hash_power = "0%", node = "n0" } },
+    { at = "100ms", fault = { hash_power = "75%", node = "n1" } },
+    { at = "200ms", fault = { restart = "n0..n1" } },
+    { at = "200ms", fault = { add = "n3", to = "n2" } },
+]
+"#;
+
+/// Runs a cluster for a moment. Returns the hash rate that each node had at its last start.
+fn starting_rates(home: &Path, arguments: &str) -> Vec<Option<u64>> {
+    let output = output_of(home, &format!("cluster --data-dir lab --json --duration 1s {arguments}"));
+
+    let mut rates = BTreeMap::new();
+    for line in output.lines() {
+        let event: Value = serde_json::from_str(line).unwrap();
+        if event["event"] == "started" {
+            rates.insert(event["node"].to_string(), event["mining"].as_u64());
+        }
+    }
+    rates.into_values().collect()
+}
+
+/// A node that only learned its rate after its start could find a block before that.
+#[test]
+fn node_has_its_changed_hash_rate_from_the_moment_it_starts() {
+    const RATES: [Option<u64>; 4] = [None, Some(300), Some(100), None];
+
+    for mode in ["", "--processes"] {
+        let home = tempfile::tempdir().unwrap();
+        let home = home.path();
+        fs::write(home.join("miners.toml"), MINERS).unwrap();
+
+        assert_eq!(starting_rates(home, &format!("miners.toml {mode}")), RATES, "the first run {mode}");
+        assert_eq!(starting_rates(home, mode), RATES, "the resumed run {mode}");
+    }
+}

@@ -105,6 +105,9 @@ impl ScenarioRunner<'_> {
         let audience = &self.presenter.audience;
         if let Action::Control(node, NodeAction::Start) = *action {
             self.presenter.conversations.prepare_capture(cluster, node);
+            if let Some(rate) = cluster.faults.changed_hash_rate(node) {
+                cluster.backend.set_starting_hash_rate(node, rate);
+            }
         }
 
         let result = cluster.backend.apply(action);

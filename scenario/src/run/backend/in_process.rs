@@ -9,7 +9,7 @@ use rumormill_node::Node;
 use rumormill_node::capture::{self, Query};
 use rumormill_node::chain::{Hash256, NodeId};
 use rumormill_node::net::{NodeClient, RequestError, StartError, Workers};
-use rumormill_node::proto::{Command, Config, EventSink, Order};
+use rumormill_node::proto::{Command, Config, EventSink, Mining, Order};
 use rumormill_node::small_map::SmallMap;
 use rumormill_node::store::limits::CHAIN_FILE;
 use rumormill_node::store::{AddressFile, DataDirectory, DiskStore, DiskSwitch, SharedStore, Store, StoreError};
@@ -93,8 +93,14 @@ impl LocalNode {
         let Storage { store, addresses, disk, deletion } = storage;
         disk.set_full(start.disk_full);
         let realm_required_of = start.is_realm_open.then(|| factory.possible_ids());
+        let mining = match start.hash_rate {
+            None => config.mining,
+            Some(0) => None,
+            Some(tries_per_second) => Some(Mining { tries_per_second }),
+        };
+
         let mut builder = Node::builder(factory.spec.clone())
-            .config(Config { realm: start.realm.clone(), realm_required_of, ..config })
+            .config(Config { realm: start.realm.clone(), realm_required_of, mining, ..config })
             .keys(keys)
             .transport(factory.preset.transport.into())
             .listen(start.address.unwrap_or(SocketAddr::from((Ipv4Addr::LOCALHOST, 0))))

@@ -179,6 +179,11 @@ pub trait Backend {
         Err("the nodes of this run cannot be made to misbehave".to_owned())
     }
 
+    /// Has a node start with so many hashes per second instead of the preset's. In real time, a [`Command::Mine`] after the start
+    /// can come too late to prevent a block. In virtual time, that command is enough.
+    #[doc(hidden)]
+    fn set_starting_hash_rate(&mut self, _node: u32, _rate: u64) {}
+
     /// Has a running node forget a peer's penalties. By default, it only lifts its ban.
     #[doc(hidden)]
     fn pardon(&mut self, node: u32, peer: NodeId) {

@@ -50,6 +50,9 @@ pub struct NodeStart {
     /// See [`SocketBackend::open_realm`].
     #[serde(default)]
     pub is_realm_open: bool,
+    /// Hashes per second, if they differ from the preset's. With 0, it doesn't mine.
+    #[serde(default)]
+    pub hash_rate: Option<u64>,
 }
 
 /// Starts a node. Returns it and the address on which it listens, or the reason why it cannot start.
@@ -308,6 +311,12 @@ impl Backend for SocketBackend {
             running.order(NodeOrder::Conduct(misconduct));
         }
         Ok(())
+    }
+
+    fn set_starting_hash_rate(&mut self, node: u32, rate: u64) {
+        if let Some(slot) = self.nodes.get_mut(node as usize) {
+            slot.start.hash_rate = Some(rate);
+        }
     }
 
     fn pardon(&mut self, node: u32, peer: NodeId) {

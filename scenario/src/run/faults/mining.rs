@@ -73,6 +73,11 @@ impl FaultScheduler {
         self.note_share(at, node, rate);
     }
 
+    /// The rate that a node needs when it starts; `None` if it has only ever had the planned one.
+    pub(in crate::run) fn changed_hash_rate(&self, node: u32) -> Option<u64> {
+        self.miners.applied.get(&node).copied()
+    }
+
     /// The script gives a node another rate. That overrides the entries so far, which are left with nothing to undo for this node.
     pub(super) fn settle_hash_rate(&mut self, node: u32, rate: u64) {
         self.miners.settle(node, MinerSetting::Rate(rate));

@@ -442,7 +442,7 @@ impl FaultScheduler {
         let started: Vec<u32> = self.actions[first..].iter().filter_map(started).collect();
         for node in started {
             self.actions.extend(self.edits.after_start(node));
-            self.actions.extend(self.miners.applied.get(&node).map(|rate| mining::mine(node, *rate)));
+            self.actions.extend(self.changed_hash_rate(node).map(|rate| mining::mine(node, rate)));
         }
     }
 }
