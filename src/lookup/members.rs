@@ -47,13 +47,17 @@ pub(super) async fn connect_by_path(path: &ClusterPath, node: &str, token: Optio
 /// Adds what the directory of a cluster tells about why it can't be reached.
 fn explain(error: ConnectError, directory: &Path) -> ConnectError {
     let resume = || format!("Resume it with `{}`", resume_command(directory));
+    let is_running = is_in_use(directory);
+
     ConnectError::Absent(match error {
-        ConnectError::Refused if is_in_use(directory) => {
+        ConnectError::Refused if is_running => {
             "the cluster is starting or stopping, or its disk is full, or it was started with --no-rpc or --readonly".to_owned()
         }
-        ConnectError::Refused => format!("the cluster isn't running. {}", resume()),
-        ConnectError::Absent(reason) if !is_in_use(directory) => format!("the cluster isn't running: {reason}. {}", resume()),
-        error => return error,
+        ConnectError::Token { .. } => return error,
+        _ if is_running => return error,
+        ConnectError::Absent(reason) => format!("the cluster isn't running: {reason}. {}", resume()),
+        // Any program may have taken the port of a killed cluster, so it doesn't matter how the connection has failed.
+        _ => format!("the cluster isn't running. {}", resume()),
     })
 }
 

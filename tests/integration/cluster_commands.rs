@@ -3,6 +3,8 @@
 use crate::common::background::{output_of, result_when, run_in, start_in};
 use crate::common::lab::{self, ACCOUNT, error_of, json_of, up};
 use serde_json::Value;
+use std::fs;
+use std::net::TcpListener;
 
 #[test]
 fn first_remaining_node_stands_for_the_cluster() {
@@ -113,4 +115,18 @@ fn mining_of_a_member_can_be_set_twice_and_is_no_fault() {
         }
     }
     assert!(error_of(home, "rpc lab_undo --node lab", 1).contains("nothing to undo"));
+}
+
+#[test]
+fn killed_cluster_is_not_running_even_if_a_silent_program_has_its_port() {
+    let home = lab::home();
+    let home = home.path();
+    drop(up(home, "lab", "lab.toml"));
+
+    // The port itself may have gone to another test by now.
+    let silent = TcpListener::bind("127.0.0.1:0").unwrap();
+    fs::write(home.join("lab/rpc-address"), silent.local_addr().unwrap().to_string()).unwrap();
+
+    let error = error_of(home, "rpc chain_tip --node lab", 1);
+    assert!(error.contains("the cluster isn't running. Resume it"), "{error}");
 }
