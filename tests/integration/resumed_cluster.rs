@@ -322,6 +322,7 @@ const MINERS: &str = r#"
 title = "Miners"
 about = "The hash rates change."
 seed = 5
+chain = { blocks = 1 }
 nodes = { count = 3, mining = { nodes = "all", block_time = "10s", tries_per_second = 100 } }
 topology = { kind = "line" }
 timeline = [
@@ -334,7 +335,9 @@ timeline = [
 
 /// Runs a cluster for a moment. Returns the hash rate that each node had at its last start.
 fn starting_rates(home: &Path, arguments: &str) -> Vec<Option<u64>> {
-    let output = output_of(home, &format!("cluster --data-dir lab --json --duration 1s {arguments}"));
+    // The exit code tells whether the nodes agree at the end, which two blocks at once can prevent.
+    let (_, output, errors) = run_in(home, &format!("cluster --data-dir lab --json --duration 1s {arguments}"));
+    assert!(!output.is_empty(), "{errors}");
 
     let mut rates = BTreeMap::new();
     for line in output.lines() {
