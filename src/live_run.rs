@@ -3,6 +3,7 @@
 use rumormill_node::proto::{EventSink, NodeEvent, Time};
 use rumormill_node::util::lock;
 use rumormill_scenario::measure::{LoadMeter, SpeedMeter};
+use rumormill_scenario::state::diagnosis::Assessment;
 use rumormill_scenario::state::model::{Abilities, HostReport, LogLevel, RunSnapshot, Snapshot};
 use rumormill_scenario::state::{EventFold, EventQueue, Incident, Record, RunEvent, RunInfo};
 use rumormill_scenario::{clock_lead, system_time};
@@ -82,6 +83,9 @@ pub struct EventLine {
 /// Changes the log level. Returns why a level is invalid.
 pub type SetLevel = Box<dyn Fn(&str) -> Result<(), String> + Send + Sync>;
 
+/// A snapshot, and what the diagnosis has concluded from it.
+type Assessed = (Arc<Snapshot>, Arc<Assessment>);
+
 /// The latest snapshot, for the thread that draws it.
 pub(crate) type RunSlot = Arc<Mutex<RunSnapshot>>;
 
@@ -91,7 +95,7 @@ pub type SnapshotSlot = Arc<Mutex<Arc<Snapshot>>>;
 struct Folded {
     fold: EventFold,
     /// The last snapshot and when it was made, until something happens.
-    snapshot: Option<(Instant, Arc<Snapshot>)>,
+    snapshot: Option<(Instant, Assessed)>,
 }
 
 /// Follows a run while it lasts.
@@ -304,13 +308,18 @@ impl LiveRun {
 
     /// The current state of the run.
     pub fn snapshot(&self) -> Arc<Snapshot> {
+        self.assessed().0
+    }
+
+    pub(crate) fn assessed(&self) -> Assessed {
         let mut state = self.process();
-        if let Some((_, snapshot)) = state.snapshot.as_ref().filter(|(at, _)| at.elapsed() < SNAPSHOT_INTERVAL) {
-            return Arc::clone(snapshot);
+        if let Some((_, assessed)) = state.snapshot.as_ref().filter(|(at, _)| at.elapsed() < SNAPSHOT_INTERVAL) {
+            return assessed.clone();
         }
         let snapshot = state.fold.state.snapshot(self.clock.now());
-        state.snapshot = Some((Instant::now(), Arc::clone(&snapshot)));
-        snapshot
+        let assessed = (snapshot, state.fold.state.assessment());
+        state.snapshot = Some((Instant::now(), assessed.clone()));
+        assessed
     }
 
     /// Processes the last events. Returns the last state that the dashboard has shown, if there is one.

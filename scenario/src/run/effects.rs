@@ -33,6 +33,7 @@ impl ScenarioRunner<'_> {
     /// Performs and reports what the fault scheduler has begun or ended by itself.
     pub(super) fn apply_scheduled(&mut self) {
         // A fault comes before its effects, and is listed even if it has none.
+        self.publish_news();
         let mut messages = std::mem::take(&mut self.cluster.faults.messages);
         for message in &messages {
             self.publish(RunEvent::fault(message.clone()));
@@ -49,6 +50,7 @@ impl ScenarioRunner<'_> {
     pub(super) fn change_faults(&mut self, command: &HostCommand) -> Answer {
         let elapsed = self.cluster.elapsed();
         let mut receipt = self.cluster.faults.perform(elapsed, command)?;
+        self.publish_news();
         self.publish(RunEvent::fault(receipt.text.clone()));
 
         // Only the node knows the id of a payment.
@@ -60,6 +62,12 @@ impl ScenarioRunner<'_> {
         self.apply_actions();
         self.presenter.audience.publish_faults(&mut self.cluster);
         Ok(receipt)
+    }
+
+    fn publish_news(&mut self) {
+        for news in std::mem::take(&mut self.cluster.faults.news) {
+            self.publish(news);
+        }
     }
 
     /// As in a preset, the node only warns if it can't pay.

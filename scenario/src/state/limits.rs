@@ -46,6 +46,8 @@ pub const TRAFFIC_SAMPLES: usize = 120;
 pub(super) const PEER_TRAFFIC_SAMPLES: usize = 12;
 /// Recent events: those about connections, and the others. The limits are separate, so that restless peers do not displace a ban.
 pub(super) const RECENT_EVENTS: [usize; 2] = [48, 96];
+/// The latest beginnings and ends of faults among the events.
+pub(super) const ACTIONS: usize = 96;
 /// The latest incidents of an experiment, which the dashboard groups under their causes. Earlier ones are only folded.
 pub(super) const GROUPED_REPORTS: usize = 512;
 /// Entries of a node's journal about its runs.

@@ -257,6 +257,15 @@ pub fn short_id(id: &str) -> &str {
     id.get(start..start + 8).unwrap_or(id)
 }
 
+/// `alice, bob and carol`, or for more their number.
+pub(crate) fn enumerate(names: &[String], plural: &str) -> String {
+    match names {
+        [name] => name.clone(),
+        [first @ .., last] if first.len() <= 2 => format!("{} and {last}", first.join(", ")),
+        _ => format!("{} {plural}", names.len()),
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -64,8 +64,7 @@ pub(crate) struct NodeSummary {
 }
 
 async fn list(call: Call<NoParameters>) -> Result<Vec<NodeSummary>, RpcError> {
-    let snapshot = call.server.run.snapshot();
-    let assessment = Assessment::new(&snapshot);
+    let (snapshot, assessment) = call.server.run.assessed();
     let line = |node: &Node| NodeSummary {
         name: node.stable_name().to_owned(),
         id: node.id.clone(),
@@ -210,12 +209,12 @@ impl SyncStatus {
 }
 
 async fn status(call: Call<NoParameters>) -> Result<NodeStatus, RpcError> {
-    let snapshot = call.server.run.snapshot();
-    Ok(node_status(&snapshot, call.find_node(&snapshot)?))
+    let (snapshot, assessment) = call.server.run.assessed();
+    Ok(node_status(&snapshot, &assessment, call.find_node(&snapshot)?))
 }
 
-fn node_status(snapshot: &Snapshot, node: &Node) -> NodeStatus {
-    let (severity, health) = diagnosis::health(snapshot);
+fn node_status(snapshot: &Snapshot, assessment: &Assessment, node: &Node) -> NodeStatus {
+    let (severity, health) = assessment.health.clone();
     let state: &str = node.state.into();
     NodeStatus {
         name: node.stable_name().to_owned(),
@@ -223,7 +222,7 @@ fn node_status(snapshot: &Snapshot, node: &Node) -> NodeStatus {
         agent: concat!("rumormill/", env!("CARGO_PKG_VERSION")).to_owned(),
         address: node.address.clone(),
         final_height: node.final_height,
-        condition: Some(Assessment::new(snapshot).condition(node).word().to_owned()),
+        condition: Some(assessment.condition(node).word().to_owned()),
         reachability: Some(node.reachability.name().to_owned()),
         external_address: node.reachability.address().map(|address| address.to_string()),
         punched_peers: node.peers.iter().filter(|peer| peer.is_ready && peer.is_punched).count(),

@@ -1,6 +1,5 @@
 //! What has happened apart from traffic: peers that joined and left, bans, reorgs and faults.
 
-use super::problems::with_parts;
 use crate::canvas::layout::{self, Size};
 use crate::canvas::line_writer::wrap;
 use crate::input::outcome::Outcome;
@@ -150,7 +149,7 @@ impl Events {
         let is_incomplete = ctx.snapshot.nodes.iter().any(|node| node.lacks_history);
         let has_parts =
             ctx.active && events.get(selected).is_some_and(|row| !row.parts.is_empty() && self.opened != Some(key(row)));
-        let parts = ctx.key_label(Action::Enter).filter(|_| has_parts).map(|key| format!("{key} shows its parts"));
+        let parts = ctx.key_label(Action::Enter).filter(|_| has_parts).map(|key| format!("{key} shows details"));
         let note = ctx.join([is_incomplete.then(|| "earlier ones unknown".to_owned()), parts]);
         let mut rest = ctx.frame(area, "Events", &note);
         if events.is_empty() {
@@ -164,10 +163,10 @@ impl Events {
                 break;
             }
             end = position + 1;
-            let Row { event, parts, is_part } = events[position];
+            let Row { event, is_part, .. } = events[position];
             let indent = if is_part { INDENT } else { 0 };
-            let whole = if parts.is_empty() { event.text.clone() } else { with_parts(&event.text, parts.len()) };
-            let first = wrap(&whole, columns.saturating_sub(indent))[0];
+            let whole = &event.text;
+            let first = wrap(whole, columns.saturating_sub(indent))[0];
             let second = whole.trim()[first.len()..].trim_start();
             let is_wrapped = !second.is_empty() && spare_rows > 0 && rest.height > 1;
             spare_rows -= usize::from(is_wrapped);

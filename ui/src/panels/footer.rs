@@ -167,11 +167,9 @@ pub(crate) fn messages(
     view: Option<ViewId>,
 ) {
     let snapshot = ctx.snapshot;
-    // The first view of a single node shows its download, and says how to get a peer.
+    // The first view of a single node says how to get a peer.
     let all = ctx.ui.summary.assessment.problems();
-    let is_on_page = |group: &ProblemGroup| {
-        snapshot.is_single() && all.len() == 1 && matches!(group.problem.kind, ProblemKind::NoPeers | ProblemKind::Syncing)
-    };
+    let is_on_page = |group: &ProblemGroup| snapshot.is_single() && all.len() == 1 && group.problem.kind == ProblemKind::NoPeers;
     let worst = all.first().zip(view);
     // In a cluster, the user has caused the problems. Elsewhere they are news.
     let needs_attention = worst.is_some_and(|(group, _)| group.problem.severity > Severity::Notice);

@@ -8,8 +8,7 @@ use crate::view_id::ViewId;
 use crate::widgets::list::{self, Cursor, Scroll};
 use ratatui::layout::Rect;
 use rumormill_scenario::state::diagnosis::ProblemGroup;
-use rumormill_scenario::state::model::{Problem, ProblemKind, Subject};
-use rumormill_scenario::values::format;
+use rumormill_scenario::state::model::{Problem, ProblemKind, Remedy, Subject};
 
 /// Columns of a problem's symbol and the gaps around its text.
 const MARGINS: usize = 4;
@@ -20,8 +19,8 @@ const INDENT: usize = 2;
 #[derive(Clone, Copy)]
 struct Row<'a> {
     problem: &'a Problem,
-    /// The number of its own parts; `None` for a part.
-    parts: Option<usize>,
+    /// `None` for a part.
+    group: Option<&'a ProblemGroup>,
 }
 
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -32,26 +31,42 @@ struct Key {
 }
 
 fn key(row: &Row<'_>) -> Key {
-    Key { kind: row.problem.kind.clone(), subject: row.problem.subject, is_part: row.parts.is_none() }
+    Key { kind: row.problem.kind.clone(), subject: row.problem.subject, is_part: row.group.is_none() }
 }
 
 impl Row<'_> {
     const fn indent(self) -> usize {
-        if self.parts.is_none() { INDENT } else { 0 }
+        if self.group.is_none() { INDENT } else { 0 }
     }
 
-    fn text(self) -> String {
-        let text = self.problem.text_with_keys();
-        match self.parts {
-            Some(parts @ 1..) => with_parts(&text, parts),
-            _ => text,
+    fn has_parts(self) -> bool {
+        self.group.is_some_and(|group| !group.parts.is_empty())
+    }
+
+    fn height(self, ctx: &RenderContext<'_>, columns: usize) -> usize {
+        wrap(&self.text(ctx), columns.saturating_sub(self.indent())).len()
+    }
+
+    fn text(self, ctx: &RenderContext<'_>) -> String {
+        match self.group.and_then(|group| keys(ctx, group)) {
+            Some(keys) => format!("{}. {keys}", self.problem.text),
+            None => self.problem.text.clone(),
         }
     }
 }
 
-/// Marks a problem or an event that stands for several.
-pub(super) fn with_parts(text: &str, parts: usize) -> String {
-    format!("{text} ({})", format::plural(parts as u64, "part", "parts"))
+/// The sentence about the key that helps, if the user has one. A program's own problems bring theirs.
+fn keys(ctx: &RenderContext<'_>, group: &ProblemGroup) -> Option<String> {
+    let Some(remedy) = group.remedy else { return Some(group.problem.keys.clone()).filter(|keys| !keys.is_empty()) };
+    let action = match remedy {
+        Remedy::Restart => Action::Restart,
+        Remedy::Connect => Action::Connect,
+        Remedy::SlowDown => Action::Slower,
+        Remedy::ShowPeers => Action::Show(ViewId::Peers),
+        Remedy::ShowLog => Action::Show(ViewId::Logs),
+        Remedy::ShowLastLines => Action::Enter,
+    };
+    Some(remedy.with_key(&ctx.key_label(action)?))
 }
 
 /// The node that the keys of a problem must be applied to.
@@ -73,14 +88,13 @@ pub(crate) fn draw_line(ctx: &mut RenderContext<'_>, area: Rect, group: &Problem
     let room = usize::from(area.width).saturating_sub(SYMBOL + width(headline));
 
     let has_keys = matches!(view, ViewId::Cluster | ViewId::Node) && node_of(problem).is_none_or(|node| node == ctx.ui.node);
-    let keys = if has_keys { problem.keys.as_str() } else { "" };
-    let sentences: Vec<String> = [advice, keys].iter().filter(|text| !text.is_empty()).map(|text| format!(". {text}")).collect();
-    let whole = format!("{headline}{}", sentences.concat());
+    let keys = if has_keys { keys(ctx, group).unwrap_or_default() } else { String::new() };
+    let sentences = [advice, &keys].map(|text| if text.is_empty() { String::new() } else { format!(". {text}") });
 
-    let says_all = whole == problem.text_with_keys() && SYMBOL + width(&whole) <= area.width.into();
+    let has_details = !parts.is_empty() || problem.text.len() > headline.len() + sentences[0].len();
+    let shows_all = width(&sentences.concat()) < room && (has_keys || problem.keys.is_empty());
     let hint = match ctx.ui.summary.assessment.problems().len() {
-        1 if says_all && parts.is_empty() => None,
-        1 if !problem.keys.is_empty() && !has_keys || width(&sentences.concat()) > room => Some("remedy".to_owned()),
+        1 if shows_all && !has_details => None,
         1 => Some("details".to_owned()),
         count => Some(format!("{count} problems")),
     };
@@ -121,10 +135,10 @@ impl Problems {
     fn rows<'a>(&self, ui: &'a UiState) -> Vec<Row<'a>> {
         let mut rows = Vec::new();
         for group in ui.summary.assessment.problems() {
-            let row = Row { problem: &group.problem, parts: Some(group.parts.len()) };
+            let row = Row { problem: &group.problem, group: Some(group) };
             rows.push(row);
             if self.opened == Some(key(&row)) {
-                rows.extend(group.parts.iter().map(|problem| Row { problem, parts: None }));
+                rows.extend(group.parts.iter().map(|problem| Row { problem, group: None }));
             }
         }
         rows
@@ -150,7 +164,7 @@ impl Problems {
 
     /// Shows or hides the parts of the selected problem. Returns false if it has none.
     pub(crate) fn toggle_parts(&mut self, ui: &UiState) -> bool {
-        let Some(row) = self.selected_row(ui).filter(|row| row.parts > Some(0)) else { return false };
+        let Some(row) = self.selected_row(ui).filter(|row| row.has_parts()) else { return false };
         let selected = Some(key(&row));
         self.opened = if self.opened == selected { None } else { selected };
         true
@@ -161,13 +175,12 @@ impl Problems {
         let theme = ctx.theme;
         let problems = self.rows(ctx.ui);
         let columns = usize::from(page.width).saturating_sub(MARGINS + 2);
-        let height = |row: &Row<'_>| wrap(&row.text(), columns.saturating_sub(row.indent())).len();
-        let needed = problems.iter().take(page.height.into()).map(height).sum::<usize>().max(1);
+        let needed = problems.iter().take(page.height.into()).map(|row| row.height(ctx, columns)).sum::<usize>().max(1);
         let area = layout::bottom(page, list::rows(needed, 2)).1;
 
         let selected = self.cursor.position(&problems, key);
-        let has_parts = problems.get(selected).is_some_and(|row| row.parts > Some(0) && self.opened != Some(key(row)));
-        let parts = ctx.key_label(Action::Enter).filter(|_| has_parts).map(|key| format!("{key} shows its parts"));
+        let has_parts = problems.get(selected).is_some_and(|row| row.has_parts() && self.opened != Some(key(row)));
+        let parts = ctx.key_label(Action::Enter).filter(|_| has_parts).map(|key| format!("{key} shows details"));
         let position = (problems.len() > 1).then(|| format!("{} of {}", selected + 1, problems.len()));
         let note = ctx.join([parts, position, Some("Esc closes".to_owned())]);
         let mut rest = ctx.floating_frame(area, "Problems", &note, true);
@@ -175,13 +188,13 @@ impl Problems {
         ctx.page_rows = rest.height;
 
         let Some(chosen) = problems.get(selected) else { return ctx.placeholder(rest, "none") };
-        let rows = usize::from(rest.height).saturating_sub(height(chosen) - 1).max(1);
+        let rows = usize::from(rest.height).saturating_sub(chosen.height(ctx, columns) - 1).max(1);
         let mut spare_rows = rows.saturating_sub(problems.len());
         let visible = self.scroll.visible_with(selected, rows, problems.len());
         ctx.mark_cut(&visible, problems.len());
         for position in visible {
             let problem = problems[position];
-            let text = problem.text();
+            let text = problem.text(ctx);
             let mut lines = wrap(&text, columns.saturating_sub(problem.indent()));
             if position != selected {
                 match spare_rows.checked_sub(lines.len() - 1) {

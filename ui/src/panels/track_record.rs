@@ -28,10 +28,10 @@ fn periods(record: &TrackRecord, now: Duration, columns: u32) -> impl Iterator<I
         let [from, until] = [first, first.saturating_add(step)].map(Duration::from_secs);
         let troubles = record.troubles.iter().filter(|trouble| trouble.from < until && trouble.until >= from);
         let worst = troubles.clone().filter(|trouble| !trouble.is_planned).map(|trouble| trouble.severity).max();
-        if until <= record.since {
-            Period::Unknown
-        } else if worst.is_none() && troubles.count() > 0 {
+        if worst.is_none() && troubles.count() > 0 {
             Period::Stopped
+        } else if worst.is_none() && until <= record.since {
+            Period::Unknown
         } else {
             Period::Known(worst)
         }

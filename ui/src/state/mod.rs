@@ -133,7 +133,7 @@ pub(crate) fn relay_key(relay: &Relay) -> RelayKey {
 pub(crate) struct Summary {
     /// For each node, the mean reputation that it has with its peers.
     pub reputation: Vec<Option<f64>>,
-    pub assessment: Assessment,
+    pub assessment: Arc<Assessment>,
     /// By the [key](Relay::key) of their relays.
     pub payments: SmallMap<u64, Arc<Payment>>,
     /// Branches that the next block does not end.
@@ -142,8 +142,14 @@ pub(crate) struct Summary {
     pub sides: Vec<Vec<u32>>,
 }
 
+/// A program that gives only snapshots leaves it to the dashboard to judge them.
+fn assessment(network: &Snapshot, pasts: &[Past]) -> Arc<Assessment> {
+    let past = pasts.iter().find(|past| past.network == network.network);
+    past.and_then(|past| past.assessment.clone()).unwrap_or_else(|| Arc::new(Assessment::new(network)))
+}
+
 impl Summary {
-    fn new(snapshot: &Snapshot) -> Self {
+    fn new(snapshot: &Snapshot, pasts: &[Past]) -> Self {
         let mut sums = vec![(0.0, 0_u32); snapshot.nodes.len()];
         for peer in snapshot.nodes.iter().flat_map(|node| &node.peers) {
             if let Some(position) = peer.node.and_then(|index| snapshot.position(index)) {
@@ -160,7 +166,7 @@ impl Summary {
         }
         Self {
             reputation: sums.into_iter().map(|(sum, count)| (count > 0).then(|| sum / f64::from(count))).collect(),
-            assessment: Assessment::new(snapshot),
+            assessment: assessment(snapshot, pasts),
             payments: snapshot.payments.iter().map(|payment| (payment.key(), Arc::clone(payment))).collect(),
             has_fork: snapshot.fork().is_some(),
             sides: snapshot.nodes_of_parts(),
@@ -175,14 +181,14 @@ impl UiState {
 
     /// Makes the counters start from zero.
     pub(crate) fn reset_counters(&mut self) {
-        let shown = self.networks.update(&self.latest);
+        let shown = self.networks.update(&self.latest, &self.pasts);
         self.counted_before = Some((shown.totals, shown.messages.clone()));
         self.show(Arc::clone(&self.latest));
     }
 
     /// Shows another snapshot and keeps the selection as far as possible.
     pub(crate) fn show(&mut self, latest: Arc<Snapshot>) {
-        let mut snapshot = self.networks.update(&latest);
+        let mut snapshot = self.networks.update(&latest, &self.pasts);
         self.latest = latest;
         if let Some((totals, messages)) = &self.counted_before {
             let snapshot = Arc::make_mut(&mut snapshot);
@@ -200,7 +206,7 @@ impl UiState {
                 }
             }
         }
-        self.summary = Summary::new(&snapshot);
+        self.summary = Summary::new(&snapshot, &self.pasts);
         // Nobody plans the nodes that a watcher finds.
         if self.planned == 0 || snapshot.kind == RunKind::Watch {
             self.planned = snapshot.nodes.len();

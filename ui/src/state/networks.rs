@@ -1,8 +1,9 @@
 //! Chooses which of the watched networks the views show.
 
+use super::assessment;
 use rumormill_node::shared_sort::SharedSort;
-use rumormill_scenario::state::diagnosis::{Assessment, Status};
-use rumormill_scenario::state::model::Snapshot;
+use rumormill_scenario::state::diagnosis::Status;
+use rumormill_scenario::state::model::{Past, Snapshot};
 use std::cmp::Reverse;
 use std::sync::Arc;
 
@@ -20,14 +21,14 @@ fn name(network: &Snapshot) -> String {
 
 impl Networks {
     /// Returns the network to show: the chosen one, or else the largest.
-    pub(super) fn update(&mut self, snapshot: &Arc<Snapshot>) -> Arc<Snapshot> {
+    pub(super) fn update(&mut self, snapshot: &Arc<Snapshot>, pasts: &[Past]) -> Arc<Snapshot> {
         let mut networks: Vec<&Arc<Snapshot>> = snapshot.other_networks.iter().chain([snapshot]).collect();
         networks.retain(|network| !network.nodes.is_empty());
         networks.shared_sort_by_key(|network| &network.network);
 
         self.list.clear();
         if networks.len() > 1 {
-            self.list.extend(networks.iter().map(|network| (name(network), Assessment::new(network).status().clone())));
+            self.list.extend(networks.iter().map(|network| (name(network), assessment(network, pasts).status().clone())));
         }
 
         let chosen = networks.iter().find(|network| self.chosen == Some(name(network)));

@@ -202,8 +202,8 @@ impl Class {
             self.add_links(snapshot);
         }
         self.faults.advance(elapsed);
-        let log = RunEvent::fault;
-        let mut controls: Vec<_> = std::mem::take(&mut self.faults.messages).into_iter().map(log).collect();
+        let mut controls = std::mem::take(&mut self.faults.news);
+        controls.extend(self.faults.messages.drain(..).map(RunEvent::fault));
         for action in std::mem::take(&mut self.faults.actions) {
             match action {
                 Action::Control(from, NodeAction::SetLink { to, conditions }) if conditions.is_clear() => {

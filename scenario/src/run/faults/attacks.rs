@@ -55,6 +55,7 @@ impl FaultScheduler {
         let lasts = duration.min(MAX_MISCONDUCT);
         self.add_fault(at, Effect::Misconduct { node, how }, text.clone(), true).until = Some(at + lasts);
         self.update_conduct(node);
+        self.announce(Some(node), format!("You made {} {}", self.names.of(node), how.infinitive()));
         self.omitted.insert("the misbehavior of nodes");
 
         let fault = self.last_number;

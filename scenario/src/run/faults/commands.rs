@@ -95,6 +95,8 @@ impl FaultScheduler {
             && let Some(entry) = self.in_force.iter_mut().next_back()
         {
             entry.ending = Ending::CatchUp(node);
+            // The slow start is a part of adding the node.
+            self.news.pop();
             receipt.text.push_str("; its links are slow until it has caught up");
 
             // On sockets, the download could be over before its links are slow.
@@ -113,6 +115,7 @@ impl FaultScheduler {
         let text = if is_on { "automatic payments start" } else { "automatic payments stop" };
         self.add_change(at, Effect::Payments(is_on), text.to_owned());
         self.update_payments(at);
+        self.announce_payments();
         self.omitted.insert("the starts and stops of automatic payments");
         Ok(Receipt::plain(text))
     }

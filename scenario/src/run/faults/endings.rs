@@ -127,7 +127,7 @@ impl FaultScheduler {
     pub(in crate::run) fn follow_up(&mut self, at: Duration) -> bool {
         self.finish(at, &|entry| entry.ending == Ending::Reached);
         self.advance_pardons(at);
-        !self.actions.is_empty() || !self.orders.is_empty() || !self.messages.is_empty()
+        !self.actions.is_empty() || !self.orders.is_empty() || !self.news.is_empty()
     }
 
     /// Ends entries that are over by themselves, and announces the faults among them.
@@ -154,6 +154,9 @@ impl FaultScheduler {
 
         if !ended.is_empty() {
             self.update_network(ended.iter().filter_map(Entry::fault).any(Fault::changes_links));
+        }
+        for entry in &ended {
+            self.announce_end(at, entry);
         }
         ended
     }

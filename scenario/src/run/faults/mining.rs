@@ -46,6 +46,7 @@ impl FaultScheduler {
         }
 
         let verb = if is_on { "start" } else { "stop" };
+        self.announce(None, format!("You had {} {verb} mining", name.as_deref().unwrap_or("all miners")));
         let text = match name {
             Some(name) => format!("{name} {verb}s mining"),
             None => format!("all miners {verb} mining"),

@@ -12,6 +12,7 @@ mod in_force;
 mod miners;
 mod mining;
 mod network_state;
+mod news;
 mod pardons;
 mod random;
 mod restore;
@@ -25,6 +26,7 @@ use super::backend::{Action, NodeAction, NodeOrder};
 use crate::limits::{MAX_FAULTS, MAX_MESHED};
 use crate::measure::PastFault;
 use crate::preset::{Fault, Plan, TimedFault, TimelineEntry};
+use crate::state::RunEvent;
 use crate::state::model::{Began, Receipt};
 use crate::values::{NameTable, Selection, connects, format_duration};
 use edits::Edits;
@@ -87,6 +89,8 @@ pub struct FaultScheduler {
     pub(super) orders: Vec<(u32, NodeOrder)>,
     /// What happened on the timeline, until the caller takes it.
     pub messages: Vec<String>,
+    /// Everything that has begun or ended, for the list of events, until the caller takes it.
+    pub(crate) news: Vec<RunEvent>,
 }
 
 impl FaultScheduler {
@@ -127,6 +131,7 @@ impl FaultScheduler {
             actions: Vec::new(),
             orders: Vec::new(),
             messages: Vec::new(),
+            news: Vec::new(),
         }
     }
 
@@ -348,6 +353,8 @@ impl FaultScheduler {
 
         let at = entry.at;
         let is_manual = manual_index.is_some();
+        self.announce_beginning(&entry.fault.kind, is_manual);
+
         let text = entry.fault.kind.named(&self.names);
         let receipt = match self.act_once(&entry, is_manual) {
             Some(began) => {

@@ -1,9 +1,7 @@
 //! Nodes that don't run or don't answer, and the chain that halts without them.
 
-use super::symptom::{Symptom, report_with_keys};
-use super::{in_log, time_since};
-use crate::state::model::{FaultKind, Node, NodeState, Peer, ProblemKind, RunKind, Severity, Snapshot, Subject};
-use crate::values::format;
+use super::finding::Finding;
+use crate::state::model::{FaultKind, Node, NodeState, Peer, RunKind, Snapshot};
 use std::time::Duration;
 
 /// The peers of a process that has ended have lost their connections after this time, and have received its last messages.
@@ -41,86 +39,16 @@ impl Snapshot {
     }
 }
 
-/// `bob, the only miner, is down`
-pub(super) fn describe_lost_miners(miners: &[&Node]) -> Option<String> {
-    Some(match miners {
-        [] => return None,
-        [only] if only.has_stopped_cleanly => format!("{}, the only miner, has stopped", only.name),
-        [only] => format!("{}, the only miner, is down", only.name),
-        _ => format!("none of the {} miners runs", miners.len()),
-    })
-}
-
-pub(super) fn nodes_down(snapshot: &Snapshot, problems: &mut Vec<Symptom>) {
-    let miners = snapshot.lost_miners();
-    for node in snapshot.nodes.iter().filter(|node| node.state == NodeState::Down && !node.has_stopped_cleanly) {
-        if is_unreachable(snapshot, node) {
-            report_unreachable(node, problems);
-        } else if node.is_silent {
-            report_silent(snapshot, node, problems);
-        } else {
-            let symptom = report_down(snapshot, node, problems);
-            if miners.iter().any(|miner| miner.index == node.index)
-                && let Some(cause) = describe_lost_miners(&miners)
-            {
-                symptom.headline(format!("{cause}, so the chain has halted"), "Start a node that mines");
-            }
-        }
-    }
-}
-
-fn reason(node: &Node) -> &str {
-    node.reason.as_deref().unwrap_or("unknown reason")
-}
-
-fn report_unreachable(node: &Node, problems: &mut Vec<Symptom>) {
-    let name = &node.name;
-    let text =
-        format!("{name} is unreachable from here, but its peers reach it. Check the way to its RPC port ({})", reason(node));
-    report_with_keys(problems, ProblemKind::NodeDown, Severity::Warning, Subject::Node(node.index), text, "");
-}
-
-fn report_silent(snapshot: &Snapshot, node: &Node, problems: &mut Vec<Symptom>) {
-    let silence = format!("{} hasn't answered for {}", node.name, time_since(snapshot, node.state_since));
-    let is_linked = connections_to(snapshot, node).next().is_some();
-    let text = match reason(node) {
-        _ if is_linked => format!("{silence}, but its peers are still connected to it"),
-        // A timeout would only say the same thing again. Recordings hold reasons as text.
-        reason if reason.starts_with("no answer") => silence.clone(),
-        reason => format!("{silence}: {reason}"),
-    };
-
-    let subject = Subject::Node(node.index);
-    let symptom = report_with_keys(problems, ProblemKind::NodeDown, Severity::Warning, subject, text, &keys(snapshot, node));
-    if is_linked {
-        symptom.headline(format!("{silence}, and may be frozen"), "Its peers are still connected to it");
-    }
-}
-
-fn report_down<'a>(snapshot: &Snapshot, node: &Node, problems: &'a mut Vec<Symptom>) -> &'a mut Symptom {
-    let name = &node.name;
-    let reason = reason(node);
-    let fault = snapshot.active_fault(FaultKind::Kill, node.index);
-    let back = fault.and_then(|fault| fault.time_left(snapshot.clock.elapsed));
-    let back = back.map(|left| format!("; back in {}", format::duration(left))).unwrap_or_default();
-
-    let text = if snapshot.kind == RunKind::Watch && node.id.is_empty() {
-        // Nobody knows since when.
-        format!("{name} is down: {reason}")
+pub(super) fn find<'a>(snapshot: &Snapshot, node: &'a Node) -> Option<Finding<'a>> {
+    if node.is_running() {
+        snapshot.active_fault(FaultKind::Pause, node.index).map(|_| Finding::Paused(node))
+    } else if node.state != NodeState::Down || node.has_stopped_cleanly {
+        None
+    } else if is_unreachable(snapshot, node) {
+        Some(Finding::Unreachable(node))
+    } else if node.is_silent {
+        Some(Finding::Silent(vec![node]))
     } else {
-        format!("{name} down {}: {reason}{back}", time_since(snapshot, node.state_since))
-    };
-    report_with_keys(problems, ProblemKind::NodeDown, Severity::Critical, Subject::Node(node.index), text, &keys(snapshot, node))
-}
-
-fn keys(snapshot: &Snapshot, node: &Node) -> String {
-    // Members of a class run on other machines.
-    if snapshot.controls.faults && snapshot.ranking.is_none() {
-        "Press r to restart it".to_owned()
-    } else if snapshot.kind == RunKind::Watch && !snapshot.is_single() {
-        let dismiss = if snapshot.controls.peers && !node.is_silent { ", and D dismisses it" } else { "" };
-        format!("Enter shows its last log lines{dismiss}")
-    } else {
-        in_log(snapshot, "its last log lines")
+        Some(Finding::Down(node))
     }
 }

@@ -1,78 +1,86 @@
 //! Ranks everything about a snapshot once, for the header, the rows, the frames, `status` and RPC.
 
-use super::bad_network::{self, BadNetwork, compares_machines};
 use super::complaints::Complaints;
-use super::condition::{Condition, is_eclipsed, own_condition};
-use super::describe_sync;
-use super::groups::{self, ProblemGroup};
-use super::links::{BadLinks, LinkTrouble};
-use super::status::{self, Finding, Status};
+use super::condition::{is_eclipsed, own_condition};
+use super::{Assessment, Cause, Condition, LinkTrouble, ProblemGroup, Status, Survey, describe_sync, groups, status};
 use crate::state::model::{Link, LinkEnd, Node, Problem, Snapshot};
+use rumormill_node::shared_sort::SharedSort;
 use rumormill_node::small_map::SmallMap;
+use std::cmp::Reverse;
 
-/// The condition of each node and each link of a snapshot, and the status of the whole run.
-#[derive(Debug, Default)]
-pub struct Assessment {
-    /// By the index of the node.
-    conditions: SmallMap<u32, Condition>,
-    complaints: Complaints,
-    pub(super) links: BadLinks,
-    pub(super) bad_networks: Vec<BadNetwork>,
-    problems: Vec<ProblemGroup>,
-    /// Worst first.
-    pub(super) findings: Vec<Finding>,
-    status: Status,
+pub(crate) struct Diagnosis {
+    pub assessment: Assessment,
+    /// For [`Snapshot::problems`].
+    pub problems: Vec<Problem>,
+    /// Those whose beginning and end are events.
+    pub causes: Vec<Cause>,
+}
+
+pub(crate) fn examine(snapshot: &Snapshot) -> Diagnosis {
+    let survey = Survey::new(snapshot);
+    let findings = survey.findings();
+    let problems: Vec<Problem> = findings.iter().map(|finding| finding.problem(snapshot)).collect();
+    let groups = groups::group(&survey, findings);
+
+    let mut assessment = Assessment { links: survey.links.troubles(), ..Assessment::default() };
+    assessment.rank_nodes(&survey);
+    for group in groups.iter().filter(|group| !group.cause.is_intended(snapshot)) {
+        assessment.problems.push(group.problem(snapshot));
+    }
+    assessment.problems.shared_sort_by_key(|group| Reverse(group.problem.severity));
+
+    let topics = status::topics(&survey, &assessment, &groups, &problems);
+    assessment.status = status::of_run(&survey, &assessment, &topics);
+    assessment.health = status::for_scripts(&survey, &assessment, &topics, &problems);
+
+    let causes = groups.iter().filter_map(|group| Cause::of(&survey, &group.cause)).collect();
+    Diagnosis { assessment, problems, causes }
+}
+
+fn ungrouped(problem: &Problem) -> ProblemGroup {
+    let headline = problem.text.clone();
+    ProblemGroup { headline, advice: String::new(), problem: problem.clone(), parts: Vec::new(), remedy: None }
 }
 
 impl Assessment {
+    /// If a program has put problems of its own into the snapshot, they are listed as they are.
     pub fn new(snapshot: &Snapshot) -> Self {
-        Self::with_problems(snapshot, &snapshot.problems)
-    }
-
-    pub(super) fn with_problems(snapshot: &Snapshot, problems: &[Problem]) -> Self {
-        let mut assessment = Self { complaints: Complaints::new(snapshot), links: BadLinks::new(snapshot), ..Self::default() };
-        assessment.bad_networks = bad_network::find(snapshot, &assessment.links);
-        assessment.problems = groups::group(snapshot, problems, &assessment.links, &assessment.bad_networks);
-        assessment.conditions = assessment.rank_nodes(snapshot);
-        assessment.findings = status::findings(snapshot, &assessment, problems);
-        assessment.status = status::of_run(snapshot, &assessment);
+        let Diagnosis { mut assessment, problems, .. } = examine(snapshot);
+        if !snapshot.problems.is_empty() && snapshot.problems != problems {
+            assessment.problems = snapshot.problems.iter().map(ungrouped).collect();
+        }
         assessment
     }
 
     /// Adds to the reports of each node what the others and the runner know about it.
-    fn rank_nodes(&self, snapshot: &Snapshot) -> SmallMap<u32, Condition> {
+    fn rank_nodes(&mut self, Survey { snapshot, links, .. }: &Survey<'_>) {
+        let complaints = Complaints::new(snapshot);
         let cut_off = snapshot.cut_off_nodes();
         let has_fork = snapshot.fork().is_some();
 
-        let mut conditions = SmallMap::new();
         for node in &snapshot.nodes {
             let own = own_condition(snapshot, node);
+            let complaint = complaints.about(node);
             let others = [
                 cut_off.contains(&node.index).then_some(Condition::CutOff),
-                self.complaints.about(node).map(|complaint| complaint.condition),
+                complaint.map(|complaint| complaint.condition),
                 is_eclipsed(snapshot, node).then_some(Condition::Eclipsed),
-                self.has_bad_links(snapshot, node).then_some(Condition::BadLinks),
+                links.are_half_of(node).then_some(Condition::BadLinks),
                 node.branch.and_then(|branch| has_fork.then_some(Condition::Branch(branch))),
             ];
             let is_judged = node.is_running() && node.adversary.is_none();
-            conditions.insert(node.index, if is_judged { others.into_iter().flatten().fold(own, Condition::min) } else { own });
-        }
-        conditions
-    }
+            let condition = if is_judged { others.into_iter().flatten().fold(own, Condition::min) } else { own };
 
-    /// The peers of a machine with a bad network aren't blamed for their links to it.
-    fn has_bad_links(&self, snapshot: &Snapshot, node: &Node) -> bool {
-        match self.bad_network(node) {
-            Some(_) => compares_machines(snapshot) || self.links.are_half_of(node),
-            None => self.bad_networks.is_empty() && self.links.are_half_of(node),
+            self.conditions.insert(node.index, condition);
+            if condition == Condition::BadLinks {
+                self.reasons.insert(node.index, links.describe_those_of(node));
+            } else if let Some(complaint) = complaint.filter(|complaint| complaint.condition == condition) {
+                self.reasons.insert(node.index, complaint.describe());
+            }
         }
     }
 
-    fn bad_network(&self, node: &Node) -> Option<&BadNetwork> {
-        self.bad_networks.iter().find(|network| network.node == node.index)
-    }
-
-    /// The problems, with one entry for each incident. The worst comes first.
+    /// What is wrong now and wasn't asked for, with one entry for each incident. The worst comes first.
     pub fn problems(&self) -> &[ProblemGroup] {
         &self.problems
     }
@@ -90,20 +98,14 @@ impl Assessment {
         counts.into_iter().collect()
     }
 
-    /// Continues the word for the condition of a node, if only others know the reason: `by 3 nodes: sent an invalid block`.
+    /// Continues the word for the condition of a node, if only others know the reason: `by 3 nodes for spamming`.
     pub fn reason(&self, node: &Node) -> Option<String> {
-        match self.condition(node) {
-            Condition::BadLinks if let Some(network) = self.bad_network(node) => {
-                Some(format!("to {} of its {} peers", network.poor, network.all))
-            }
-            Condition::BadLinks => Some(self.links.describe_those_of(node)),
-            condition => self.complaints.about(node).filter(|complaint| complaint.condition == condition).map(|it| it.describe()),
-        }
+        self.reasons.get(&node.index).cloned()
     }
 
     pub fn link_trouble(&self, link: &Link) -> Option<LinkTrouble> {
         match link.to {
-            LinkEnd::Node(to) => self.links.between(link.from, to),
+            LinkEnd::Node(to) => self.links.get(&(link.from.min(to), link.from.max(to))).copied(),
             LinkEnd::ExternalPeer(_) => None,
         }
     }

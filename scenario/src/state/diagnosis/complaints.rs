@@ -1,7 +1,8 @@
 //! What nodes hold against each other. A node that floods its peers has nothing to report itself.
 
-use super::condition::Condition;
+use super::Condition;
 use crate::state::model::{Node, PeerTrouble, RunKind, Snapshot};
+use crate::state::records::Reason;
 use crate::values::format;
 use rumormill_node::small_map::SmallMap;
 use std::cmp::Ordering;
@@ -18,12 +19,12 @@ pub(super) struct Complaint {
 }
 
 impl Complaint {
-    /// Continues the word for its condition: `by 3 nodes: sent an invalid block`, or `alice: 900 messages a second`.
+    /// Continues the word for its condition: `by 3 nodes for spamming`, or `alice with 900 messages a second`.
     pub(super) fn describe(&self) -> String {
         let by = if self.condition == Condition::Flooding { "" } else { "by " };
         match self.nodes {
-            1 => format!("{by}{}: {}", self.first, self.reason),
-            nodes => format!("{by}{} nodes: {}", format::exact(nodes), self.reason),
+            1 => format!("{by}{}{}", self.first, self.reason),
+            nodes => format!("{by}{} nodes{}", format::exact(nodes), self.reason),
         }
     }
 }
@@ -42,20 +43,17 @@ impl Complaints {
 
         for node in snapshot.nodes.iter().filter(|node| node.is_running()) {
             for ban in node.bans.iter().filter(|ban| !ban.is_by_user) {
-                complaints.add(node, &ban.id, Condition::Banned, &ban.reason);
+                complaints.add(node, &ban.id, Condition::Banned, &Reason::of(&ban.reason).clause());
             }
             for peer in &node.peers {
                 match snapshot.peer_trouble(node, peer) {
                     Some(PeerTrouble::Penalized) => {
-                        complaints.add(node, &peer.id, Condition::Penalized, peer.worst_penalty().unwrap_or("unknown"));
+                        let reason = Reason::of(peer.worst_penalty().unwrap_or_default());
+                        complaints.add(node, &peer.id, Condition::Penalized, &reason.clause());
                     }
                     Some(PeerTrouble::Flooding(rate)) => {
-                        complaints.add(
-                            node,
-                            &peer.id,
-                            Condition::Flooding,
-                            &format!("{} messages a second", format::exact(rate)),
-                        );
+                        let rate = format!(" with {} messages a second", format::exact(rate));
+                        complaints.add(node, &peer.id, Condition::Flooding, &rate);
                     }
                     _ => {}
                 }

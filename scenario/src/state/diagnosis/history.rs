@@ -1,9 +1,9 @@
-//! Remembers what only a series of snapshots shows: when splits and bad networks began and ended, and when watched nodes were in trouble.
+//! Remembers what only a series of snapshots shows: when the causes of problems began and ended, and when watched nodes were in trouble.
 
-use super::absence::is_unreachable;
-use super::links::BadLinks;
+use super::finding::{Barrier, Finding};
+use super::readiness::is_alone;
 use super::split::Sides;
-use super::{Assessment, Condition, bad_network};
+use super::{Assessment, Condition, Survey, WARM_UP};
 use crate::state::model::{Node, RunKind, Severity, Snapshot, TrackRecord, Trouble};
 use crate::state::topics::bounded::push_bounded;
 use rumormill_node::proto::Time;
@@ -12,7 +12,7 @@ use std::time::Duration;
 
 /// A cause is an event once it has lasted this long. A watcher sees shorter ones while it attaches to its nodes one by one.
 const LASTING: Duration = Duration::from_secs(2);
-/// A bad network that returns within this time has never been well.
+/// Links that are bad again within this time have never been well.
 pub(super) const RELAPSE: Duration = Duration::from_secs(60);
 /// Troubles that are this close are one, which limits their number. The strip of a node can't tell them apart anyway.
 const SAME_TROUBLE: Duration = Duration::from_secs(10);
@@ -20,16 +20,48 @@ const SAME_TROUBLE: Duration = Duration::from_secs(10);
 const PERIODS: usize = 32;
 
 #[derive(Clone, Debug, PartialEq)]
-pub(super) enum Cause {
-    /// With the sentence for its beginning.
-    Split(Sides, String),
-    BadNetwork(u32),
+pub(crate) enum Cause {
+    Split(Sides),
+    /// A split that a fault has made.
+    Partition(Sides),
+    BadLinks(u32),
+    Disk(u32),
+    Clock(u32),
 }
 
 impl Cause {
+    pub(super) fn of(survey: &Survey<'_>, finding: &Finding<'_>) -> Option<Self> {
+        match finding {
+            Finding::Split(_, Some(Barrier::Fault)) => survey.sides.clone().map(Self::Partition),
+            Finding::Split(..) => survey.sides.clone().map(Self::Split),
+            Finding::BadLinks(Some(node), _) => Some(Self::BadLinks(node.index)),
+            Finding::Failing(node, part) if part.saves_data() => Some(Self::Disk(node.index)),
+            Finding::OddClock(node, _) => Some(Self::Clock(node.index)),
+            _ => None,
+        }
+    }
+
+    pub(crate) fn nodes(&self) -> Vec<u32> {
+        match *self {
+            Self::Split(ref sides) | Self::Partition(ref sides) => sides.cut_off().collect(),
+            Self::BadLinks(node) | Self::Disk(node) | Self::Clock(node) => vec![node],
+        }
+    }
+
+    /// Whether its end would show. A node that is down says nothing about its disk, and one without peers nothing about its clock.
+    fn is_observable(&self, snapshot: &Snapshot) -> bool {
+        let mut nodes = self.nodes().into_iter().filter_map(|index| snapshot.node(index));
+        nodes.any(|node| node.is_running() && (matches!(self, Self::Disk(_)) || !is_alone(node)))
+    }
+
     /// The sides of a split may change while it lasts.
     fn is_same(&self, other: &Self) -> bool {
-        matches!((self, other), (Self::Split(..), Self::Split(..))) || self == other
+        match (self, other) {
+            (Self::Split(one) | Self::Partition(one), Self::Split(other) | Self::Partition(other)) => {
+                one.cut_off().any(|node| other.contains(node))
+            }
+            _ => self == other,
+        }
     }
 }
 
@@ -39,6 +71,8 @@ pub(super) struct Period {
     pub cause: Cause,
     pub began: Time,
     pub ended: Option<Time>,
+    /// A watcher has found it at its first look, so it began at some time before.
+    pub was_underway: bool,
 }
 
 #[derive(Clone, Default)]
@@ -60,44 +94,45 @@ impl History {
     }
 
     /// `now` is the time of the snapshot.
-    pub(crate) fn observe(&mut self, snapshot: &Snapshot, now: Time) {
-        let networks = bad_network::find(snapshot, &BadLinks::new(snapshot));
-        let mut causes: Vec<Cause> = networks.iter().map(|network| Cause::BadNetwork(network.node)).collect();
-        if let Some(sides) = Sides::find(snapshot) {
-            let sentence = sides.event(snapshot);
-            causes.push(Cause::Split(sides, sentence));
-        }
+    pub(crate) fn observe(&mut self, snapshot: &Snapshot, assessment: &Assessment, causes: Vec<Cause>, now: Time) {
+        let is_watcher = snapshot.kind == RunKind::Watch;
+        let was_underway = is_watcher && snapshot.clock.position() < WARM_UP;
 
-        self.end_periods(&causes, now);
+        self.end_periods(snapshot, &causes, now);
         for cause in causes {
-            self.extend_period(cause, now);
+            self.extend_period(Period { cause, began: now, ended: None, was_underway });
         }
-        if snapshot.kind == RunKind::Watch {
-            self.observe_nodes(snapshot);
+        if is_watcher {
+            self.observe_nodes(snapshot, assessment);
         }
     }
 
-    fn end_periods(&mut self, causes: &[Cause], now: Time) {
+    fn end_periods(&mut self, snapshot: &Snapshot, causes: &[Cause], now: Time) {
         let goes_on = |period: &Period| causes.iter().any(|cause| cause.is_same(&period.cause));
         self.recent.retain(goes_on);
         for period in self.periods.iter_mut().filter(|period| period.ended.is_none() && !goes_on(period)) {
-            period.ended = Some(now);
-            self.revision += 1;
+            if period.cause.is_observable(snapshot) {
+                period.ended = Some(now);
+                self.revision += 1;
+            }
         }
     }
 
-    fn extend_period(&mut self, cause: Cause, now: Time) {
-        let gap = if matches!(cause, Cause::BadNetwork(_)) { RELAPSE } else { Duration::ZERO };
+    fn extend_period(&mut self, seen: Period) {
+        let Period { cause, began: now, .. } = seen.clone();
+        let gap = if matches!(cause, Cause::BadLinks(_)) { RELAPSE } else { Duration::ZERO };
         let latest = self.periods.iter_mut().rfind(|period| period.cause.is_same(&cause));
         if let Some(period) = latest.filter(|period| period.ended.is_none_or(|ended| now.since(ended) < gap)) {
-            let extended = Period { cause, began: period.began, ended: None };
+            // The links that a fault has cut take a while to return.
+            let cause = if matches!(period.cause, Cause::Partition(_)) { period.cause.clone() } else { cause };
+            let extended = Period { cause, ended: None, ..*period };
             self.revision += u64::from(*period != extended);
             *period = extended;
             return;
         }
 
         let Some(position) = self.recent.iter().position(|period| period.cause.is_same(&cause)) else {
-            return self.recent.push(Period { cause, began: now, ended: None });
+            return self.recent.push(seen);
         };
         if now.since(self.recent[position].began) >= LASTING {
             let period = Period { cause, ..self.recent.remove(position) };
@@ -106,14 +141,13 @@ impl History {
         }
     }
 
-    fn observe_nodes(&mut self, snapshot: &Snapshot) {
-        let unreachable = snapshot.nodes.iter().filter(|node| is_unreachable(snapshot, node));
+    fn observe_nodes(&mut self, snapshot: &Snapshot, assessment: &Assessment) {
+        let unreachable = snapshot.nodes.iter().filter(|node| assessment.condition(node) == Condition::Unreachable);
         let unreachable: Vec<u32> = unreachable.map(|node| node.index).collect();
         self.revision += u64::from(unreachable != self.unreachable);
         self.unreachable = unreachable;
 
         let now = snapshot.clock.elapsed;
-        let assessment = Assessment::new(snapshot);
         self.troubles.retain(|index, _| snapshot.node(*index).is_some());
         for node in snapshot.nodes.iter().filter(|node| node.is_running()) {
             let troubles = self.troubles.entry(node.index).or_default();
@@ -129,6 +163,8 @@ impl History {
     /// The record of a watched node from its journal, and the troubles that only its watcher has seen.
     pub(crate) fn record_of(&self, snapshot: &Snapshot, node: &Node) -> Option<TrackRecord> {
         let mut record = node.record.clone().filter(|_| snapshot.kind == RunKind::Watch)?;
+        // A journal tells when a node was down, but not that all was well in between.
+        record.since = record.since.max(snapshot.clock.began);
         if self.unreachable.contains(&node.index) {
             for lasting in record.troubles.iter_mut().filter(|trouble| trouble.until >= snapshot.clock.elapsed) {
                 lasting.severity = Severity::Warning;

@@ -1,8 +1,7 @@
 //! Gives each link between two observed nodes one state, including the links that have no connection at the moment.
 
-use super::bad_network::has_late_pongs;
 use super::{Assessment, Condition, LinkTrouble};
-use crate::state::model::{Link, LinkEnd, Node, PeerTrouble, RunKind, Snapshot};
+use crate::state::model::{Link, LinkEnd, Node, PeerTrouble, Snapshot};
 use rumormill_node::small_map::SmallMap;
 use std::time::Duration;
 
@@ -110,14 +109,8 @@ fn of_listed(snapshot: &Snapshot, assessment: &Assessment, link: &Link, [one, ot
         None if finds_silent(snapshot, one, other) || finds_silent(snapshot, other, one) => LinkState::Silent,
         None if has_absent_end && !one.is_silent && !other.is_silent => LinkState::Lost,
         None if link.latency().is_some_and(|latency| latency > slow) => LinkState::Slow,
-        // The preset of an experiment may ask for jitter.
-        None if snapshot.kind != RunKind::Experiment && (finds_late(one, other) || finds_late(other, one)) => LinkState::Slow,
         None => LinkState::Open,
     }
-}
-
-fn finds_late(node: &Node, other: &Node) -> bool {
-    node.peers.iter().any(|peer| peer.node == Some(other.index) && has_late_pongs(peer))
 }
 
 fn finds_silent(snapshot: &Snapshot, node: &Node, other: &Node) -> bool {

@@ -1,54 +1,71 @@
-//! Notices about peers that are in trouble while the node that observes them is healthy.
+//! What nodes have observed about their peers. A peer has each finding once, however many nodes agree on it.
 
-use super::symptom::Symptom;
-use super::{report, time_since};
-use crate::state::model::{Peer, PeerTrouble, ProblemKind, RunKind, Severity, Snapshot, Subject};
-use crate::values::format;
-use std::collections::BTreeSet;
+use super::finding::{Finding, Loss};
+use crate::state::limits::REPUTATION_WINDOW;
+use crate::state::model::{Ban, Node, Peer, PeerTrouble, RunKind, Snapshot};
+use rumormill_node::small_map::SmallMap;
+use rumormill_node::small_set::SmallSet;
 
-/// Reports each silent peer once. If it is observed, either it or the link has a problem of its own.
-pub(super) fn silent(snapshot: &Snapshot, problems: &mut Vec<Symptom>) {
-    let mut reported = BTreeSet::new();
+/// Minimum loss of reputation to report.
+const REPUTATION_LOSS: f64 = 10.0;
+/// Minimum number of queued messages to report: far more than one block causes.
+const OUTBOX_MESSAGES: u64 = 500;
+/// Minimum number of queued bytes to report: several full blocks.
+const OUTBOX_BYTES: u64 = 4_000_000;
+
+pub(super) fn bans<'a>(snapshot: &'a Snapshot, findings: &mut Vec<Finding<'a>>) {
+    let mut bans: SmallMap<&str, Vec<(&Node, &Ban)>> = SmallMap::new();
     for node in &snapshot.nodes {
-        for peer in node.peers.iter().filter(|peer| peer.node.is_none()) {
-            if let Some(since) = peer.silent_since
-                && reported.insert(&peer.id)
-            {
-                let text = format!("{} has been silent for {}", peer.name, time_since(snapshot, since));
-                let subject = Subject::Peer { node: node.index, connection: peer.connection };
-                // The node itself is healthy, and drops the peer if that goes on.
-                report(problems, ProblemKind::PeerSilent, Severity::Notice, subject, text);
-            }
+        for ban in node.bans.iter().filter(|ban| ban.until > snapshot.clock.elapsed) {
+            bans.get_or_default(&ban.id).push((node, ban));
         }
     }
+    findings.extend(bans.into_values().map(Finding::Banned));
 }
 
-/// Reports each flooding peer once. An experiment floods its nodes on purpose.
-pub(super) fn flooding(snapshot: &Snapshot, problems: &mut Vec<Symptom>) {
-    if snapshot.kind == RunKind::Experiment {
-        return;
-    }
+pub(super) fn complaints<'a>(snapshot: &'a Snapshot, findings: &mut Vec<Finding<'a>>) {
+    let mut penalized: SmallMap<&str, (&Node, &Peer, Loss<'_>)> = SmallMap::new();
+    let mut troubled = SmallSet::new();
 
-    let mut reported = BTreeSet::new();
-    for node in snapshot.nodes.iter().filter(|node| node.is_running()) {
+    for node in &snapshot.nodes {
         for peer in &node.peers {
-            if let Some(PeerTrouble::Flooding(rate)) = snapshot.peer_trouble(node, peer)
-                && reported.insert(&peer.id)
+            if let Some(loss) = recent_loss(snapshot, peer)
+                && penalized.get(&peer.id.as_str()).is_none_or(|(_, known, _)| peer.reputation < known.reputation)
             {
-                let kind = commonest_kind(peer).map(|kind| format!("; most of its messages were of the kind \"{kind}\""));
-                let rate = format::exact(rate);
-                let headline = format!("{} floods {} with {rate} messages a second", peer.name, node.name);
-                let text = format!("{headline}{}", kind.unwrap_or_default());
-                let subject = Subject::Peer { node: node.index, connection: peer.connection };
-                report(problems, ProblemKind::PeerFlooding, Severity::Notice, subject, text).headline(headline, "");
+                penalized.insert(&peer.id, (node, peer, loss));
+            }
+            if peer.outbox.messages >= OUTBOX_MESSAGES || peer.outbox.bytes >= OUTBOX_BYTES {
+                findings.push(Finding::FullOutbox(node, peer));
+            }
+            if let Some(finding) = trouble(snapshot, node, peer)
+                && troubled.insert(&peer.id)
+            {
+                findings.push(finding);
             }
         }
     }
+    findings.extend(penalized.into_values().map(|(node, peer, loss)| Finding::Penalized(node, peer, loss)));
 }
 
-/// The kind of more than half of the messages that a peer has sent.
-fn commonest_kind(peer: &Peer) -> Option<&str> {
-    let kinds = peer.kinds.as_deref()?;
-    let all = kinds.iter().fold(0, |sum: u64, kind| sum.saturating_add(kind.messages.0));
-    kinds.iter().find(|kind| kind.messages.0 > all / 2).map(|kind| kind.kind.as_ref())
+fn trouble<'a>(snapshot: &Snapshot, node: &'a Node, peer: &'a Peer) -> Option<Finding<'a>> {
+    // If the peer is observed, either it or the link has a finding of its own.
+    if let Some(since) = peer.silent_since {
+        return peer.node.is_none().then_some(Finding::PeerSilent(node, peer, since));
+    }
+    // An experiment floods its nodes on purpose.
+    if snapshot.kind == RunKind::Experiment {
+        return None;
+    }
+    matches!(snapshot.peer_trouble(node, peer)?, PeerTrouble::Flooding(_)).then_some(Finding::Flooding(node, peer))
+}
+
+fn recent_loss<'a>(snapshot: &Snapshot, peer: &'a Peer) -> Option<Loss<'a>> {
+    let since = snapshot.clock.elapsed.saturating_sub(REPUTATION_WINDOW);
+    let listed = peer.reputation_history.iter().map(|it| Loss { points: -it.delta, reason: &it.reason, at: it.at });
+    let unlisted = peer.unlisted_penalties.iter().map(|it| Loss { points: it.loss, reason: &it.reason, at: it.at });
+
+    // Both are newest first.
+    let recent = listed.chain(unlisted).filter(|loss| loss.points > 0.0 && loss.at >= since);
+    let sum = recent.reduce(|latest, earlier| Loss { points: latest.points + earlier.points, ..latest })?;
+    (sum.points >= REPUTATION_LOSS).then_some(sum)
 }

@@ -1,15 +1,15 @@
 //! What nodes report about their own condition, and whether they are ready.
 
+use super::finding::{FailingPart, Finding};
 use super::isolation::is_rid_of_twin;
-use super::symptom::Symptom;
-use super::{behind, explain_obstacle, report, time_since};
-use crate::state::model::{Node, NodeState, ProblemKind, Severity, Snapshot, Subject, SyncStatus};
+use super::{behind, explain_obstacle};
+use crate::state::model::{Node, NodeState, Snapshot, SyncStatus};
 use rumormill_node::proto::Failure;
 use rumormill_node::small_map::SmallMap;
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
-/// Time for which a warning is shown.
+/// Time for which scripts are told of a warning.
 pub(super) const RECENT: Duration = Duration::from_secs(300);
 /// With these failures, a node loses its new blocks when it stops, or may not get any.
 const DISABLING: [&str; 2] = [Failure::STORE, Failure::CLOCK];
@@ -20,8 +20,11 @@ pub const RPC_PORT: &str = "rpc-port";
 pub const OPEN_FILES: &str = "open-files";
 /// The configuration is probably a mistake.
 pub const CONFIGURATION: &str = "configuration";
-/// The node does all its work in spite of these.
-const HARMLESS: [&str; 3] = [RPC_PORT, OPEN_FILES, CONFIGURATION];
+
+/// Whether a node does all its work although this part fails.
+pub(super) fn is_harmless(part: &str) -> bool {
+    matches!(part, RPC_PORT | OPEN_FILES | CONFIGURATION)
+}
 
 /// Whether a node needs peers: only the first node of a network does not. Of several observed nodes, all do.
 pub(super) fn needs_peers(snapshot: &Snapshot, node: &Node) -> bool {
@@ -35,7 +38,7 @@ pub(super) fn is_alone(node: &Node) -> bool {
 
 /// Whether a part of a running node fails, so that it can't do all its work.
 pub(super) fn is_failing(node: &Node) -> bool {
-    node.unstored_blocks > 0 || node.failures.iter().any(|(part, _)| !HARMLESS.contains(&part.as_str()))
+    node.unstored_blocks > 0 || node.failures.iter().any(|(part, _)| !is_harmless(part))
 }
 
 /// Whether a node has caught up with its network: the one judgment behind `/ready` and `status --wait`.
@@ -86,7 +89,7 @@ fn explain_catch_up(snapshot: &Snapshot, node: &Node) -> String {
         SyncStatus::Paused if node.is_paused => "is paused".to_owned(),
         SyncStatus::Paused => "has paused its synchronization".to_owned(),
         SyncStatus::Behind => format!("is {}", behind(node.lag)),
-        SyncStatus::CannotFollow => format!("cannot follow its peers: {}", explain_obstacle(snapshot, node).unwrap_or_default()),
+        SyncStatus::CannotFollow => return explain_obstacle(snapshot, node).unwrap_or_default(),
         SyncStatus::Stalled if let Some(error) = node.sync_failure() => return format!("{name}: {error}"),
         SyncStatus::Stalled => format!("has stalled: it has {} of {target} blocks, and nothing arrives", node.height),
         SyncStatus::Downloading if node.state == NodeState::Ok && node.awaits_headers() => {
@@ -115,19 +118,31 @@ pub fn disabling_failure(node: &Node) -> Option<&str> {
     Some(error)
 }
 
-pub(super) fn failures(snapshot: &Snapshot, problems: &mut Vec<Symptom>) {
-    for node in snapshot.nodes.iter().filter(|node| node.is_running()) {
-        // `behind_chain` reports the clock.
-        for (part, error) in node.failures.iter().filter(|(part, _)| part != Failure::CLOCK) {
-            let (kind, text) = (ProblemKind::Failure(part.clone()), format!("{}: {error}", node.name));
-            let severity = if HARMLESS.contains(&part.as_str()) { Severity::Notice } else { Severity::Warning };
-            report(problems, kind, severity, Subject::Node(node.index), text);
+/// What a node says about it, if its clock is behind its chain.
+pub(super) fn clock_failure(node: &Node) -> Option<&str> {
+    let (_, error) = node.failures.iter().find(|(part, _)| part == Failure::CLOCK)?;
+    Some(error)
+}
+
+pub(super) fn failures<'a>(snapshot: &'a Snapshot, findings: &mut Vec<Finding<'a>>) {
+    let running = snapshot.nodes.iter().filter(|node| node.is_running());
+    if let Some(error) = running.clone().find_map(clock_failure) {
+        let nodes = running.clone().filter(|node| clock_failure(node).is_some());
+        findings.push(Finding::ClockBehindChain(nodes.collect(), error));
+    }
+
+    for node in running {
+        if node.unstored_blocks > 0 && node.failures.is_empty() {
+            findings.push(Finding::Unstored(node));
+        }
+        for (name, error) in node.failures.iter().filter(|(part, _)| part != Failure::CLOCK) {
+            findings.push(Finding::Failing(node, FailingPart { name, error }));
         }
     }
 }
 
 /// Reports each recent warning once, regardless of the number of nodes that gave it.
-pub(super) fn warnings(snapshot: &Snapshot, problems: &mut Vec<Symptom>) {
+pub(super) fn warnings<'a>(snapshot: &'a Snapshot, findings: &mut Vec<Finding<'a>>) {
     let mut warnings: SmallMap<&str, Vec<(&Node, Duration)>> = SmallMap::new();
     for node in snapshot.nodes.iter().filter(|node| node.is_running()) {
         let is_recent = |at: Duration| at.saturating_add(RECENT) > snapshot.clock.elapsed;
@@ -135,12 +150,7 @@ pub(super) fn warnings(snapshot: &Snapshot, problems: &mut Vec<Symptom>) {
             warnings.get_or_default(text).push((node, *at));
         }
     }
-    for (text, given_by) in warnings {
-        let (node, at) = given_by[0];
-        let more = if given_by.len() > 1 { format!(" and {} more", given_by.len() - 1) } else { String::new() };
-        let line = format!("{}{more}, {} ago: {text}", node.name, time_since(snapshot, at));
-        report(problems, ProblemKind::Warned(text.to_owned()), Severity::Notice, Subject::Node(node.index), line);
-    }
+    findings.extend(warnings.into_iter().map(|(text, nodes)| Finding::Warned(nodes, text)));
 }
 
 #[cfg(test)]
@@ -148,6 +158,7 @@ mod tests {
     use super::*;
     use crate::state::diagnosis::{diagnose, health};
     use crate::state::model::{Clock, Peer, Sync, SyncPhase};
+    use crate::state::model::{ProblemKind, Severity};
     use crate::testing::run::{Run, id};
     use rumormill_node::proto::Direction;
 

@@ -1,10 +1,9 @@
-//! Sums up a run: in one sentence for the header, and in a few words for `status` and RPC. Both name the same findings.
+//! Sums up a run: in one sentence for the header, and in a few words for `status` and RPC. Both name the same topics.
 
-use super::agreement::{names, partitions};
-use super::assessment::Assessment;
-use super::bad_network::compares_machines;
-use super::condition::Condition;
-use super::{diagnose, missed_expectations};
+use super::agreement::names;
+use super::finding::Finding;
+use super::groups::Group;
+use super::{Assessment, Condition, Status, Survey, examine, missed_expectations};
 use crate::state::model::{Node, NodeState, Problem, ProblemKind, RunFailure, Severity, Snapshot};
 use crate::values::format::{exact, plural};
 use rumormill_node::shared_sort::SharedSort;
@@ -15,17 +14,8 @@ use std::time::Duration;
 const RECENT: Duration = Duration::from_secs(1);
 /// Characters of a status that contains a text of a protocol, so that the clock has room on a small screen.
 const MAX_STATUS: usize = 44;
-/// Findings that the header has room for.
-const NAMED_FINDINGS: usize = 2;
-
-/// The state of a run or of a node in one short sentence.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
-pub struct Status {
-    /// `None` if all is well.
-    pub severity: Option<Severity>,
-    pub text: String,
-}
+/// Topics that the header has room for.
+const NAMED_TOPICS: usize = 2;
 
 impl Status {
     const fn new(severity: Option<Severity>, text: String) -> Self {
@@ -34,134 +24,121 @@ impl Status {
 }
 
 /// Something about the whole network that is worth a place in its status.
-#[derive(Debug)]
-pub(super) struct Finding {
-    topic: Topic,
-    severity: Severity,
-    /// For the header: `n2 is down`
-    sentence: String,
-    /// For the health: `1 down`
-    brief: String,
-}
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Topic {
-    Nodes(Condition),
-    DuplicateKey,
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Topic {
+    /// This many honest nodes are in a condition.
+    Nodes(Condition, u64),
+    SameKey,
     Split,
-    Fork,
+    Fork(Severity),
     Links,
-    Expectations,
+    Missed(u64),
 }
 
 impl Topic {
-    /// Among findings of one severity, a cause comes before its effects.
+    fn severity(self) -> Option<Severity> {
+        match self {
+            Self::Nodes(condition, _) => condition.severity(),
+            Self::Fork(severity) => Some(severity),
+            _ => Some(Severity::Warning),
+        }
+    }
+
+    /// Among topics of one severity, a cause comes before its effects.
     fn rank(self) -> (Condition, u8) {
         match self {
-            Self::Nodes(condition) => (condition, 0),
-            Self::DuplicateKey => (Condition::Down, 1),
+            Self::Nodes(condition, _) => (condition, 0),
+            Self::SameKey => (Condition::Down, 1),
             Self::Split => (Condition::NoAnswer, 1),
             Self::Links => (Condition::Stuck, 1),
-            Self::Fork => (Condition::Stuck, 2),
-            Self::Expectations => (Condition::Flooding, 1),
+            Self::Fork(_) => (Condition::Stuck, 2),
+            Self::Missed(_) => (Condition::Flooding, 1),
+        }
+    }
+
+    /// For the health: `1 down`
+    fn brief(self, Survey { snapshot, parts, links, .. }: &Survey<'_>) -> String {
+        match self {
+            Self::Nodes(Condition::Alone, _) if snapshot.nodes.len() == 1 => "no peers".to_owned(),
+            Self::Nodes(condition, count) => condition.counted(count),
+            Self::SameKey => "two nodes have the same key".to_owned(),
+            Self::Split if let [one, other] = &parts[..] => format!("{} | {}", names(one), names(other)),
+            Self::Split => format!("{} parts", parts.len()),
+            Self::Fork(_) if let Some(fork) = snapshot.fork() => format!("fork since block {}", exact(fork.since)),
+            Self::Fork(_) => "tips disagree".to_owned(),
+            Self::Links => plural(links.count() as u64, "bad link", "bad links"),
+            Self::Missed(count) => plural(count, "expectation", "expectations") + " missed",
+        }
+    }
+
+    /// For the header: `n2 is down`
+    fn sentence(self, survey: &Survey<'_>, assessment: &Assessment) -> String {
+        match self {
+            Self::Nodes(condition, 1) if let Some(node) = honest_in(survey.snapshot, assessment, condition).next() => {
+                format!("{} {} {}", node.name, condition.verbs()[0], condition.word())
+            }
+            Self::Nodes(condition, count) => format!("{} nodes {} {}", exact(count), condition.verbs()[1], condition.word()),
+            Self::Split => format!("split into {} parts", survey.parts.len()),
+            Self::Links if let Some(hub) = survey.links.hub => format!("{} has bad links", hub.name),
+            _ => self.brief(survey),
         }
     }
 }
 
+/// What the others do to an adversary is no problem.
+fn honest_in<'a>(snapshot: &'a Snapshot, assessment: &Assessment, condition: Condition) -> impl Iterator<Item = &'a Node> {
+    snapshot.nodes.iter().filter(move |node| node.adversary.is_none() && assessment.condition(node) == condition)
+}
+
 /// Worst first.
-pub(super) fn findings(snapshot: &Snapshot, assessment: &Assessment, problems: &[Problem]) -> Vec<Finding> {
-    let mut findings = Vec::new();
-    for (condition, count) in assessment.counts() {
-        findings.extend(of_nodes(snapshot, assessment, condition, count));
-    }
-    findings.extend(of_duplicate_key(assessment));
-    findings.extend(of_split(snapshot));
-    findings.extend(of_fork(snapshot, problems));
-    findings.extend(of_links(snapshot, assessment));
-
-    let missed = missed_expectations(snapshot).count() as u64;
-    if missed > 0 {
-        let text = plural(missed, "expectation", "expectations") + " missed";
-        findings.push(Finding { topic: Topic::Expectations, severity: Severity::Warning, sentence: text.clone(), brief: text });
+pub(super) fn topics(survey: &Survey<'_>, assessment: &Assessment, groups: &[Group<'_>], problems: &[Problem]) -> Vec<Topic> {
+    let snapshot = survey.snapshot;
+    let mut topics = Vec::new();
+    for (condition, _) in assessment.counts() {
+        // The links are named themselves, and the others are as planned.
+        let is_news = !matches!(condition, Condition::BadLinks | Condition::First | Condition::Stopped | Condition::ToStart);
+        let count = honest_in(snapshot, assessment, condition).count() as u64;
+        if is_news && count > 0 && condition.severity().is_some() {
+            topics.push(Topic::Nodes(condition, count));
+        }
     }
 
-    findings.shared_sort_by_key(|finding| (Reverse(finding.severity), finding.topic.rank()));
-    findings
-}
-
-fn of_nodes(snapshot: &Snapshot, assessment: &Assessment, condition: Condition, count: u64) -> Option<Finding> {
-    // The links are named themselves, and the others are as planned.
-    if matches!(condition, Condition::BadLinks | Condition::First | Condition::Stopped | Condition::ToStart) {
-        return None;
+    let fork = problems.iter().find(|problem| problem.kind == ProblemKind::TipsDisagree).map(|problem| problem.severity);
+    if fork == Some(Severity::Critical) || snapshot.fork().is_some() {
+        topics.push(Topic::Fork(fork.unwrap_or(Severity::Warning)));
+    }
+    if groups.iter().any(|group| matches!(group.cause, Finding::SameKey(..))) {
+        topics.push(Topic::SameKey);
+    }
+    if survey.sides.is_some() {
+        topics.push(Topic::Split);
+    }
+    if survey.links.count() > 0 {
+        topics.push(Topic::Links);
+    }
+    if let missed @ 1.. = missed_expectations(snapshot).count() {
+        topics.push(Topic::Missed(missed as u64));
     }
 
-    // What the others do to an adversary is no problem.
-    let mut nodes = snapshot.nodes.iter().filter(|node| assessment.condition(node) == condition);
-    let count = count - nodes.clone().filter(|node| node.adversary.is_some()).count() as u64;
-    let first = nodes.find(|node| node.adversary.is_none())?;
-    let [one, several] = condition.verbs();
-    let sentence = match count {
-        1 => format!("{} {one} {}", first.name, condition.word()),
-        _ => format!("{} nodes {several} {}", exact(count), condition.word()),
-    };
-    Some(Finding { topic: Topic::Nodes(condition), severity: condition.severity()?, sentence, brief: condition.counted(count) })
+    topics.shared_sort_by_key(|topic| (Reverse(topic.severity()), topic.rank()));
+    topics
 }
 
-fn of_duplicate_key(assessment: &Assessment) -> Option<Finding> {
-    assessment.problems().iter().find(|group| group.is_duplicate_key())?;
-    let text = "two nodes have the same key".to_owned();
-    Some(Finding { topic: Topic::DuplicateKey, severity: Severity::Warning, sentence: text.clone(), brief: text })
-}
-
-fn of_split(snapshot: &Snapshot) -> Option<Finding> {
-    let parts = partitions(snapshot);
-    let brief = match &parts[..] {
-        [] | [_] => return None,
-        [one, other] => format!("{} | {}", names(one), names(other)),
-        _ => format!("{} parts", parts.len()),
-    };
-    let sentence = format!("split into {} parts", parts.len());
-    Some(Finding { topic: Topic::Split, severity: Severity::Warning, sentence, brief })
-}
-
-fn of_fork(snapshot: &Snapshot, problems: &[Problem]) -> Option<Finding> {
-    let reported = problems.iter().find(|problem| problem.kind == ProblemKind::TipsDisagree).map(|problem| problem.severity);
-    let text = match snapshot.fork() {
-        Some(fork) => format!("fork since block {}", exact(fork.since)),
-        None if reported == Some(Severity::Critical) => "tips disagree".to_owned(),
-        None => return None,
-    };
-    Some(Finding { topic: Topic::Fork, severity: reported.unwrap_or(Severity::Warning), sentence: text.clone(), brief: text })
-}
-
-fn of_links(snapshot: &Snapshot, assessment: &Assessment) -> Option<Finding> {
-    let count = assessment.links.ends().count() as u64;
-    let networks = &assessment.bad_networks[..];
-    let has_networks = if count == 0 { compares_machines(snapshot) } else { assessment.links.held_for(snapshot).is_none() };
-
-    let sentence = match networks {
-        [only] if has_networks => format!("{} has bad links", snapshot.node_name(only.node)),
-        [_, ..] if has_networks => format!("{} nodes have bad links", networks.len()),
-        _ => assessment.links.summary(snapshot)?,
-    };
-    let brief = match count {
-        0 => Condition::BadLinks.counted(networks.len() as u64),
-        _ => plural(count, "bad link", "bad links"),
-    };
-    Some(Finding { topic: Topic::Links, severity: Severity::Warning, sentence, brief })
-}
-
-pub(super) fn of_run(snapshot: &Snapshot, assessment: &Assessment) -> Status {
+pub(super) fn of_run(survey: &Survey<'_>, assessment: &Assessment, topics: &[Topic]) -> Status {
+    let snapshot = survey.snapshot;
     if let Some(failure) = snapshot.failures.iter().rfind(|failure| is_current(snapshot, failure)) {
         return Status::new(Some(Severity::Critical), shortened(&failure.title));
     }
 
-    let mut status = match (&snapshot.nodes[..], assessment.findings.first()) {
+    let mut status = match (&snapshot.nodes[..], topics.first()) {
         ([node], _) => assessment.status_of(snapshot, node),
-        (_, None) => without_findings(snapshot, assessment),
+        (_, None) => without_topics(snapshot, assessment),
         (_, Some(worst)) => {
-            let named: Vec<&str> = assessment.findings.iter().take(NAMED_FINDINGS).map(|it| it.sentence.as_str()).collect();
-            Status::new(Some(worst.severity), named.join(", "))
+            // "n2 is cut off" says all about such a split.
+            let is_split_told = topics.contains(&Topic::Nodes(Condition::CutOff, survey.parts.len().saturating_sub(1) as u64));
+            let named = topics.iter().filter(|topic| **topic != Topic::Split || !is_split_told).take(NAMED_TOPICS);
+            let sentences: Vec<String> = named.map(|topic| topic.sentence(survey, assessment)).collect();
+            Status::new(worst.severity(), sentences.join(", "))
         }
     };
 
@@ -185,7 +162,7 @@ fn shortened(text: &str) -> String {
 }
 
 /// `all 8 nodes agree on block 120`
-fn without_findings(snapshot: &Snapshot, assessment: &Assessment) -> Status {
+fn without_topics(snapshot: &Snapshot, assessment: &Assessment) -> Status {
     let honest: Vec<&Node> = snapshot.nodes.iter().filter(|node| node.adversary.is_none()).collect();
     let running: Vec<&Node> = honest.iter().copied().filter(|node| node.is_running()).collect();
     let all = match running[..] {
@@ -211,28 +188,36 @@ fn without_findings(snapshot: &Snapshot, assessment: &Assessment) -> Status {
 
 /// The health of the network in a few words, such as `DEGRADED 1 down, 2 behind`. Nodes that start or synchronize are healthy.
 pub fn health(snapshot: &Snapshot) -> (Option<Severity>, String) {
-    let problems = diagnose(snapshot);
-    let assessment = Assessment::with_problems(snapshot, &problems);
-    let severity = assessment.status().severity;
+    examine(snapshot).assessment.health
+}
+
+/// Unlike the status, it also counts the `problems` that only scripts get.
+pub(super) fn for_scripts(
+    survey: &Survey<'_>,
+    assessment: &Assessment,
+    topics: &[Topic],
+    problems: &[Problem],
+) -> (Option<Severity>, String) {
+    let snapshot = survey.snapshot;
+    let severity = assessment.status().severity.max(problems.first().map(|worst| worst.severity.min(Severity::Warning)));
     if severity < Some(Severity::Warning) {
-        return good_health(snapshot, &assessment);
+        return good_health(snapshot, assessment);
     }
 
-    let has = |topic| assessment.findings.iter().any(|finding| finding.topic == topic);
     let down = snapshot.nodes.iter().filter(|node| node.state == NodeState::Down && node.adversary.is_none());
     let down = down.filter(|node| !node.has_stopped_cleanly).count();
     let word = if down > 0 && down * 2 >= snapshot.nodes.len() {
         "BROKEN"
-    } else if has(Topic::Split) {
+    } else if topics.contains(&Topic::Split) {
         "SPLIT"
-    } else if has(Topic::Fork) {
+    } else if topics.iter().any(|topic| matches!(topic, Topic::Fork(_))) {
         "FORK"
     } else {
         "DEGRADED"
     };
 
-    let troubles = assessment.findings.iter().filter(|finding| finding.severity >= Severity::Warning);
-    let details: Vec<&str> = troubles.map(|finding| finding.brief.as_str()).collect();
+    let troubles = topics.iter().filter(|topic| topic.severity() >= Some(Severity::Warning));
+    let details: Vec<String> = troubles.map(|topic| topic.brief(survey)).collect();
     let details = match (&details[..], snapshot.failures.last()) {
         ([], Some(failure)) if problems.is_empty() => shortened(&failure.title),
         ([], _) => plural(problems.len() as u64, "problem", "problems"),

@@ -5,17 +5,12 @@
 
 use super::absence::is_unreachable;
 use super::condition::own_condition;
+use super::finding::Finding;
 use super::readiness::is_alone;
-use super::symptom::{Headline, Symptom};
-use super::{behind, has_no_peers, in_peers, is_settled, report, report_with_keys, time_since};
-use crate::state::model::{
-    FaultKind, Node, NodeState, Obstacle, Peer, ProblemKind, RunKind, Severity, Snapshot, Subject, SyncPhase, SyncStatus,
-};
+use super::{Survey, has_no_peers, is_settled, time_since};
+use crate::state::model::{FaultKind, Node, NodeState, Obstacle, Peer, Snapshot, SyncPhase, SyncStatus};
 use crate::state::topics::sync::is_searching;
-use crate::values::format::{self, exact};
-use std::time::Duration;
-
-const CORRECT_CLOCK: &str = "Correct the clock that is wrong";
+use crate::values::format::exact;
 
 impl Node {
     /// The first status that applies.
@@ -45,6 +40,10 @@ impl Node {
     /// The number of blocks that it is known to lack.
     pub fn missing_blocks(&self) -> u64 {
         self.sync.target.saturating_sub(self.height).max(self.lag)
+    }
+
+    pub(super) fn has_peer_ahead(&self) -> bool {
+        self.peers.iter().any(|peer| peer.height > self.height)
     }
 
     fn is_downloading(&self) -> bool {
@@ -114,161 +113,47 @@ fn last_at_block(snapshot: &Snapshot, node: &Node) -> String {
     }
 }
 
-/// The cause and the remedy for a node that cannot follow its peers.
-pub fn explain_obstacle(snapshot: &Snapshot, node: &Node) -> Option<String> {
-    Some(match node.sync.obstacle? {
-        Obstacle::FinalBlock { fork, .. } => {
-            let cause = format!("their chain left its own after block {}, and lacks its final block", exact(fork));
-            if snapshot.kind == RunKind::Experiment {
-                format!("{cause}. Check how the protocol makes blocks final")
-            } else {
-                format!("{cause}. If they are right, stop it and run `rumormill store clear-finality`")
-            }
-        }
-        Obstacle::Clock { ahead, .. } => {
-            format!("their blocks are {} ahead of its clock. {CORRECT_CLOCK}", format::duration(ahead))
-        }
-        _ => return None,
-    })
-}
-
-pub(super) fn syncing(snapshot: &Snapshot, problems: &mut Vec<Symptom>) {
-    // `failures` reports the blocks that the peers have dropped.
-    for node in snapshot.nodes.iter().filter(|node| node.sync_failure().is_none()) {
-        let name = &node.name;
-        let subject = Subject::Node(node.index);
-        let missing = format::plural(node.missing_blocks(), "block", "blocks");
-        let from = node.sync.from.as_deref().map(|name| format!(" from {name}")).unwrap_or_default();
-
-        match node.sync_status() {
-            SyncStatus::CannotFollow if let Some(explanation) = explain_obstacle(snapshot, node) => {
-                let text = format!("{name} is stuck, and cannot follow its peers: {explanation}");
-                let cause = match node.sync.obstacle {
-                    Some(Obstacle::FinalBlock { .. }) => format!("{name}'s peers lack its final block"),
-                    _ => format!("{name}'s clock is behind those of its peers"),
-                };
-                report(problems, ProblemKind::CannotFollow, Severity::Warning, subject, text)
-                    .headline(format!("{cause}, so it's stuck"), &Headline::of_text(&explanation).advice);
-            }
-            SyncStatus::Paused if !node.is_paused => {
-                let lag = if node.lag > 0 { format!(", {}", behind(node.lag)) } else { String::new() };
-                let text = format!("{name} has its sync paused{lag}: the RPC method sync_resume continues it");
-                report(problems, ProblemKind::SyncPaused, Severity::Warning, subject, text)
-                    .headline(format!("{name} has its sync paused{lag}"), "The RPC method sync_resume continues it");
-            }
-            SyncStatus::Stalled if let Some(since) = node.sync.stalled_since => {
-                let stalled = format!("{name} sync stalled at {} for {}", node.height, time_since(snapshot, since));
-                let what = if node.missing_blocks() > 0 { missing } else { "a branch with more work".to_owned() };
-                let text = format!("{stalled}: {what} missing, nothing arrives{from}");
-                report_with_keys(problems, ProblemKind::SyncStalled, Severity::Warning, subject, text, &in_peers("its peers"))
-                    .headline(format!("nothing arrives{from}, so {name} has stalled at block {}", exact(node.height)), "");
-            }
-            SyncStatus::Downloading if node.state == NodeState::Syncing => {
-                let speed = match (node.sync.speed().map(format::decimal), node.sync.eta) {
-                    (Some(speed), Some(eta)) => format!("{speed}/s, {}", format::time_left(eta)),
-                    (Some(speed), None) => format!("{speed}/s"),
-                    (None, _) => "speed not known yet".to_owned(),
-                };
-                let text = format!("{name} syncing{from}: {missing} missing, {speed}");
-                // The headers come from that peer, but the blocks may not.
-                report(problems, ProblemKind::Syncing, Severity::Notice, subject, text)
-                    .headline(format!("{name} is syncing: {missing} missing, {speed}"), "");
-            }
-            _ => {}
-        }
+pub(super) fn download(node: &Node) -> Option<Finding<'_>> {
+    match node.sync_status() {
+        // That is among its failing parts.
+        _ if node.sync_failure().is_some() => None,
+        SyncStatus::CannotFollow => Some(Finding::Stuck(node, node.sync.obstacle?)),
+        SyncStatus::Paused if !node.is_paused => Some(Finding::SyncPaused(node)),
+        SyncStatus::Stalled => Some(Finding::SyncStalled(node, node.sync.stalled_since?)),
+        SyncStatus::Downloading if node.state == NodeState::Syncing => Some(Finding::Syncing(node)),
+        _ => None,
     }
 }
 
-pub(super) fn lagging(snapshot: &Snapshot, partitions: &[Vec<&Node>], problems: &mut Vec<Symptom>) {
-    for node in snapshot.nodes.iter().filter(|node| node.state == NodeState::Lagging && node.adversary.is_none()) {
-        let ahead = node.peers.iter().filter(|peer| peer.height > node.height).count();
-        let is_cut_off = partitions.len() > 1 && ahead == 0 && !node.peers.is_empty();
-        let is_paused = node.sync.phase == SyncPhase::Paused || snapshot.active_fault(FaultKind::Pause, node.index).is_some();
-        let is_stuck = matches!(node.sync_status(), SyncStatus::CannotFollow | SyncStatus::Stalled);
-        // Each of these is a problem of its own.
-        if is_paused || is_stuck || has_no_peers(snapshot, node) || is_cut_off {
-            continue;
-        }
-
-        let (cause, keys) = match (ahead, node.peers.len()) {
-            (0, 0) => ("it has no peers".to_owned(), String::new()),
-            (0, _) => ("its peers report nothing newer; it needs another peer".to_owned(), String::new()),
-            (_, 1) => ("its only peer has newer blocks, but none arrive".to_owned(), in_peers("it")),
-            (1, peers) => (format!("1 of its {peers} peers has newer blocks, but none arrive"), in_peers("them")),
-            (_, peers) => (format!("{ahead} of its {peers} peers have newer blocks, but none arrive"), in_peers("them")),
-        };
-        // A watcher does not know for how long the node was behind before it looked.
-        let time = match snapshot.kind {
-            RunKind::Watch => String::new(),
-            _ => format!(" for {}", time_since(snapshot, node.state_since)),
-        };
-        let text = format!("{} is {}{time}: {cause}", node.name, behind(node.lag));
-        let (headline, advice) = match ahead {
-            0 => (format!("no peer of {} has the new blocks", node.name), "It needs another peer"),
-            _ => (format!("new blocks don't reach {}", node.name), ""),
-        };
-        report_with_keys(problems, ProblemKind::Lagging, Severity::Warning, Subject::Node(node.index), text, &keys)
-            .headline(format!("{headline}, so it's {}", behind(node.lag)), advice);
-    }
-}
-
-/// Notices about peers that don't keep a node from being in sync.
-pub(super) fn odd_peers(snapshot: &Snapshot, problems: &mut Vec<Symptom>) {
-    for node in snapshot.nodes.iter().filter(|node| node.adversary.is_none()) {
-        let status = node.sync_status();
-        if matches!(status, SyncStatus::CannotFollow | SyncStatus::Paused) {
-            continue;
-        }
-
-        notice(problems, ProblemKind::PeerNotFollowed, node, |peer| refused_chain(node, peer));
-        notice(problems, ProblemKind::ClockDiffers, node, |peer| other_clock(node, peer));
-        if status == SyncStatus::InSync {
-            notice(problems, ProblemKind::UnprovenHeight, node, |peer| unproven_height(snapshot, node, peer));
-        }
-    }
-}
-
-/// Reports the first peer that `describe` has a text and a headline for, and counts the others.
-fn notice(problems: &mut Vec<Symptom>, kind: ProblemKind, node: &Node, describe: impl Fn(&Peer) -> Option<(String, Headline)>) {
-    let mut described = node.peers.iter().filter_map(|peer| Some((peer, describe(peer)?)));
-    let Some((peer, (text, headline))) = described.next() else { return };
-
-    let text = match described.count() {
-        0 => text,
-        more => format!("{text} ({} too)", format::plural(more as u64, "other peer", "other peers")),
-    };
-    let subject = Subject::Peer { node: node.index, connection: peer.connection };
-    report(problems, kind, Severity::Notice, subject, text).headline = Some(headline);
-}
-
-fn refused_chain(node: &Node, peer: &Peer) -> Option<(String, Headline)> {
-    let refusal = format!("{} refuses the blocks of {}", node.name, peer.name);
-    Some(match peer.obstacle? {
-        Obstacle::Clock { ahead, .. } => {
-            let ahead = format::duration(ahead);
-            let headline = format!("{}'s blocks are {ahead} ahead, so {} refuses them", peer.name, node.name);
-            (format!("{refusal}: they are {ahead} in the future. Check its clock"), Headline::new(headline, CORRECT_CLOCK))
-        }
-        Obstacle::FinalBlock { fork, .. } => {
-            let headline = format!("{}'s chain lacks the final block of {}", peer.name, node.name);
-            (format!("{refusal}: they branch off after block {}, below a final block", exact(fork)), Headline::new(headline, ""))
-        }
-        _ => return None,
-    })
-}
-
-fn other_clock(node: &Node, peer: &Peer) -> Option<(String, Headline)> {
-    // `refused_chain` has more to say about such a peer.
-    if peer.obstacle.is_some() {
+pub(super) fn lag<'a>(Survey { snapshot, sides, .. }: &Survey<'_>, node: &'a Node) -> Option<Finding<'a>> {
+    if node.state != NodeState::Lagging || node.adversary.is_some() {
         return None;
     }
 
-    let offset = peer.clock_offset?;
-    let difference = format::duration(Duration::from_secs(offset.unsigned_abs()));
-    let (side, slower, faster) =
-        if offset > 0 { ("ahead of", &node.name, &peer.name) } else { ("behind", &peer.name, &node.name) };
-    let cause = format!("{} reports a clock {difference} {side} {}'s", peer.name, node.name);
-    Some((format!("{cause}, so {slower} will refuse new blocks from {faster}"), Headline::new(cause, CORRECT_CLOCK)))
+    let is_cut_off = sides.is_some() && !node.has_peer_ahead() && !node.peers.is_empty();
+    let is_paused = node.sync.phase == SyncPhase::Paused || snapshot.active_fault(FaultKind::Pause, node.index).is_some();
+    let is_stuck = matches!(node.sync_status(), SyncStatus::CannotFollow | SyncStatus::Stalled);
+    let has_other_finding = is_cut_off || is_paused || is_stuck || has_no_peers(snapshot, node);
+    (!has_other_finding).then_some(Finding::Lagging(node))
+}
+
+/// Peers that don't keep a node from being in sync: the first one of each kind.
+pub(super) fn odd_peers<'a>(snapshot: &Snapshot, node: &'a Node, findings: &mut Vec<Finding<'a>>) {
+    let status = node.sync_status();
+    if node.adversary.is_some() || matches!(status, SyncStatus::CannotFollow | SyncStatus::Paused) {
+        return;
+    }
+
+    findings.extend(node.peers.iter().find_map(|peer| Some(Finding::RefusedChain(node, peer, peer.obstacle?))));
+    let mut followed = node.peers.iter().filter(|peer| peer.obstacle.is_none());
+    if let Some(peer) = followed.clone().find(|peer| peer.clock_offset.is_some()) {
+        findings.push(Finding::ClockDiffers(node, peer));
+    }
+    if status == SyncStatus::InSync
+        && let Some(peer) = followed.find(|peer| has_unproven_lead(snapshot, node, peer))
+    {
+        findings.push(Finding::UnprovenHeight(node, peer));
+    }
 }
 
 /// Whether a peer has long been ahead by its own account, and the node has no proof that it is right or wrong.
@@ -277,21 +162,13 @@ fn has_unproven_lead(snapshot: &Snapshot, node: &Node, peer: &Peer) -> bool {
     !is_refused && peer.height > node.height && peer.ahead_since.is_some_and(|since| is_settled(snapshot, since))
 }
 
-fn unproven_height(snapshot: &Snapshot, node: &Node, peer: &Peer) -> Option<(String, Headline)> {
-    if peer.obstacle.is_some() || !has_unproven_lead(snapshot, node, peer) {
-        return None;
-    }
-    let claim = format!("{} reports block {}", peer.name, exact(peer.height));
-    let headline = Headline::new(format!("{claim} to {} without proof", node.name), "");
-    Some((format!("{claim}, but has not shown {} a better chain", node.name), headline))
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
     use crate::state::diagnosis::unready;
     use crate::testing::run::{Run, id};
     use rumormill_node::proto::{Condition, ConnectionId, Direction, Event, PeerCondition};
+    use std::time::Duration;
 
     /// The offset of a peer's clock, and why its chain is refused.
     type Report = (Option<i64>, Option<Obstacle>);

@@ -1,6 +1,7 @@
 //! Routes an event to every topic. A topic's further arguments are the other topics that it reads or adds to.
 
 use super::{Fold, Novelty};
+use crate::state::records::Reason;
 use crate::state::topics::context::Context;
 use crate::state::topics::messages::TrafficTotals;
 use crate::state::topics::time::RunTime;
@@ -41,7 +42,7 @@ impl Fold {
 
         match event {
             Event::Started { .. } => self.count_running(),
-            Event::Stopped => self.stop(at, index, "stopped"),
+            Event::Stopped => self.stop(at, index, Reason::STOPPED),
             _ => {}
         }
     }

@@ -4,6 +4,7 @@ use super::{Fold, NodeTopics, goal};
 use crate::state::limits::{REPORT_GAP, TRAFFIC_SAMPLES};
 use crate::state::model::{BlockPlace, Node, RunKind, Severity, Snapshot, TrackRecord, Trouble};
 use crate::state::topics::bounded::push_bounded;
+use crate::state::topics::journal::CRASHES;
 use crate::state::topics::time::RunTime;
 use std::collections::BTreeMap;
 
@@ -57,6 +58,9 @@ impl Fold {
             } else if let Some(journal) = self.journals.get(&index) {
                 node.record = Some(journal.record(self.began.output(), now.output()));
                 node.has_stopped_cleanly = topics.lifecycle.is_down() && !node.is_silent && journal.ends_cleanly();
+            }
+            if let Some(crashes) = self.journals.get(&index).and_then(|journal| journal.crash_loop(self.start + now.output())) {
+                node.failures.push((CRASHES.to_owned(), format!("{crashes} times in a row")));
             }
             nodes.push(node);
         }

@@ -17,6 +17,15 @@ pub enum Misconduct {
 }
 
 impl Misconduct {
+    /// What a node is made to do.
+    pub(crate) const fn infinitive(self) -> &'static str {
+        match self {
+            Self::Spam => "spam its peers",
+            Self::InvalidBlocks => "send invalid blocks",
+            Self::ForgedPayments => "forge payments",
+        }
+    }
+
     /// What a node does, to follow its name.
     pub const fn action(self) -> &'static str {
         match self {

@@ -1,5 +1,6 @@
 //! What has happened in a network, as the dashboard tells it.
 
+use super::assessment::Assessment;
 use super::{RecentEvent, TrackRecord};
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -16,6 +17,9 @@ pub struct Past {
     pub events_of_nodes: BTreeMap<u32, Arc<[EventGroup]>>,
     /// The [record](super::Node::record) of each watched node, with the times at which its watcher has seen it in trouble.
     pub records: BTreeMap<u32, TrackRecord>,
+    /// Where that has left the network.
+    #[doc(hidden)]
+    pub assessment: Option<Arc<Assessment>>,
 }
 
 /// An event, and the events that it stands for.

@@ -8,7 +8,7 @@ use std::time::Duration;
 pub struct Problem {
     pub kind: ProblemKind,
     pub severity: Severity,
-    /// `n2 down 12 s: killed manually`
+    /// `n2 is down (its process has ended)`
     pub text: String,
     /// The keys of the dashboard that help while the subject is selected: `Press r to restart it`. May be empty.
     pub keys: String,

@@ -4,11 +4,13 @@ mod conversation_reader;
 mod current_events;
 mod incident;
 mod queue;
+mod reason;
 
 pub use conversation_reader::{Captured, ConversationReader};
 pub use current_events::CurrentEvents;
 pub use incident::{Happening, Incident, NamedPeer};
 pub use queue::{EventQueue, Queue, tee};
+pub(crate) use reason::Reason;
 
 use crate::preset::{NodeRole, Preset, Scene, Stage};
 use crate::state::model::{
@@ -24,6 +26,8 @@ use std::time::Duration;
 
 /// The target of [`RunEvent::fault`].
 pub(super) const FAULTS: &str = "faults";
+/// The target of [`RunEvent::action`].
+pub(super) const EVENTS: &str = "events";
 
 /// What is known of a run before its first event. The first line of a recording contains it.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -192,6 +196,11 @@ impl RunEvent {
     /// The log line about a fault that begins or ends, or about a lasting change of a cluster.
     pub(crate) fn fault(text: String) -> Self {
         Self::Log { level: LogLevel::Warn, node: None, target: FAULTS.to_owned(), text }
+    }
+
+    /// The same in one short sentence, which goes to the dashboard's events instead of the log. It comes before that line.
+    pub(crate) fn action(node: Option<u32>, text: String) -> Self {
+        Self::Log { level: LogLevel::Debug, node, target: EVENTS.to_owned(), text }
     }
 
     /// Whether it describes a state rather than an event.

@@ -1,11 +1,11 @@
 //! Handles the records that come from the runner or the watcher, rather than from a node.
 
-use super::{RunState, opened};
+use super::{RunState, opened, setting};
 use crate::preset::{Moment, Stage};
 use crate::state::fold::History;
 use crate::state::limits::{CONVERSATIONS, FAILURES, MOMENTS};
 use crate::state::model::{Conversation, LogLevel, RunKind};
-use crate::state::records::{Captured, FAULTS, Happening, Incident, RunEvent};
+use crate::state::records::{Captured, EVENTS, FAULTS, Happening, Incident, RunEvent};
 use crate::state::topics::bounded::push_bounded;
 use crate::state::topics::names::shown_name;
 use crate::state::topics::time::RunTime;
@@ -74,9 +74,10 @@ impl RunState {
                 self.fold.finish_attaching(now, *node, History::read(history, at, self.log_level), self.is_single());
             }
 
+            RunEvent::Log { node, target, text, .. } if target == EVENTS => self.events.add_action(now, *node, text),
             RunEvent::Log { level, node, target, text } => {
                 if target == FAULTS {
-                    self.events.add_fault(now, text);
+                    self.events.add_fault(setting(&self.base, &self.fold), now, text);
                     self.fold.sequence.add_fault(at.output(), text);
                 }
                 self.log(now, *level, *node, target, text);

@@ -8,7 +8,7 @@ pub use event_fold::EventFold;
 
 use crate::limits::{MAX_PAYMENT, MAX_SAMPLE_PAYMENT};
 use crate::preset::Stage;
-use crate::state::diagnosis::{History, diagnose};
+use crate::state::diagnosis::{Assessment, History, examine};
 use crate::state::fold::{Fold, Novelty};
 use crate::state::model::{Clock, HostReport, HostStatus, LogLevel, Past, RunKind, RunSnapshot, Snapshot};
 use crate::state::records::{Incident, Record, RunInfo};
@@ -33,8 +33,9 @@ pub struct RunState {
     pub log_level: LogLevel,
     pub(super) fold: Fold,
     events: RecentEvents,
-    /// Only the snapshots for a dashboard add to it.
     history: History,
+    /// Of the last snapshot.
+    assessment: Arc<Assessment>,
     echoes: Echoes,
     routine: Routine,
     networks: Networks,
@@ -218,7 +219,12 @@ impl RunState {
         let relays = self.fold.relays.output(&self.fold.names, with_miners);
         snapshot.relays = feed::with_reorgs(relays, &snapshot.reorgs, &self.fold.names);
         self.events.fill(setting(&self.base, &self.fold), &mut snapshot);
-        snapshot.problems = diagnose(&snapshot);
+
+        let diagnosis = examine(&snapshot);
+        self.history.observe(&snapshot, &diagnosis.assessment, diagnosis.causes, now);
+        self.assessment = Arc::new(diagnosis.assessment);
+        snapshot.problems = diagnosis.problems;
+
         self.fill_networks(&mut snapshot, now);
         Arc::new(snapshot)
     }
@@ -233,14 +239,20 @@ impl RunState {
                 sync_details.insert(node.index, topics.sync.details(node));
             }
         }
-        let pasts = self.pasts(&snapshot, now).into();
+        let pasts = self.pasts(&snapshot).into();
         RunSnapshot { snapshot, sync_details: Arc::new(sync_details), pasts, host: Arc::clone(&self.host) }
     }
 
     /// The past of the network that this state has itself.
-    fn past(&mut self, snapshot: &Snapshot, now: Time) -> Past {
-        self.history.observe(snapshot, now);
-        self.events.past(setting(&self.base, &self.fold), snapshot, &self.history)
+    fn past(&mut self, snapshot: &Snapshot) -> Past {
+        let past = self.events.past(setting(&self.base, &self.fold), snapshot, &self.history);
+        Past { assessment: Some(self.assessment()), ..past }
+    }
+
+    /// What the diagnosis has concluded from the last snapshot.
+    #[doc(hidden)]
+    pub fn assessment(&self) -> Arc<Assessment> {
+        Arc::clone(&self.assessment)
     }
 
     /// The bytes that a node has sent to its peers since it started, as of its last report.

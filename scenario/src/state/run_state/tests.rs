@@ -1,4 +1,5 @@
 use super::*;
+use crate::state::diagnosis::diagnose;
 use crate::state::model::{
     self, ClockMode, ExpectationLine, FaultLine, LinkConditions, Outbox, RelayKind, TimelineLine, Verdict,
 };

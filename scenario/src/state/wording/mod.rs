@@ -38,3 +38,10 @@ pub(crate) struct Setting<'a> {
     /// Its nodes come from a preset.
     pub is_cluster: bool,
 }
+
+impl Setting<'_> {
+    /// For the page of one of several nodes.
+    const fn alone(self) -> Self {
+        Self { is_single: true, ..self }
+    }
+}

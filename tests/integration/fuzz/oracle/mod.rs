@@ -18,6 +18,7 @@
 //! | `claims` | The comparisons, and their tolerances |
 //! | `run` | Runs a scenario, and calls the others |
 //! | `play` | Plays with the default cluster through its menu, and checks the line that follows each action |
+//! | `transcripts` | Writes down what the dashboard says during actions and incidents |
 
 mod claims;
 mod diary;
@@ -27,6 +28,7 @@ mod play;
 mod run;
 mod situations;
 mod tally;
+mod transcripts;
 mod truth;
 mod views;
 mod wiretap;

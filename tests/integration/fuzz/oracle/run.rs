@@ -26,7 +26,18 @@ const INTERVAL: Duration = Duration::from_secs(1);
 
 /// Collects the events of the nodes and of the run, in their order.
 #[derive(Default)]
-struct Inbox(Mutex<Vec<Record>>);
+pub(super) struct Inbox(Mutex<Vec<Record>>);
+
+impl Inbox {
+    pub(super) fn sink(self: &Arc<Self>) -> EventSink {
+        let inbox = Arc::clone(self);
+        Arc::new(move |event| inbox.0.lock().unwrap().push(Record::Event(event)))
+    }
+
+    pub(super) fn take(&self) -> Vec<Record> {
+        std::mem::take(&mut self.0.lock().unwrap())
+    }
+}
 
 impl RunListener for Inbox {
     fn control(&self, at: Time, control: RunEvent) {
@@ -89,13 +100,11 @@ pub(super) fn examine(scenario: &Scenario) -> Findings {
         oracle.views.add_operator(scenario.nodes);
     }
 
-    let for_events = Arc::clone(&inbox);
-    let sink: EventSink = Arc::new(move |event| for_events.0.lock().unwrap().push(Record::Event(event)));
     let readers = Readers { observers: true, ..Readers::default() };
     let settings = RunSettings { readers, is_inspectable: true, ..RunSettings::default() };
     let mut runner = rumormill_scenario::Scenario::new(&mut oracle, &Plan::new(&preset))
         .settings(settings)
-        .sink(sink)
+        .sink(inbox.sink())
         .listener(inbox)
         .into_runner();
     runner.start();
@@ -138,7 +147,7 @@ impl Oracle<'_> {
     }
 
     fn check(&mut self) {
-        for record in std::mem::take(&mut *self.inbox.0.lock().unwrap()) {
+        for record in self.inbox.take() {
             self.views.update(record);
         }
 

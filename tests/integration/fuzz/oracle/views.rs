@@ -27,7 +27,7 @@ pub(super) enum Viewer {
 pub(super) struct View {
     pub viewer: Viewer,
     pub snapshot: Arc<Snapshot>,
-    pub assessment: Assessment,
+    pub assessment: Arc<Assessment>,
     pub past: Past,
     /// What `status` says that the first node has sent.
     pub bytes_sent: u64,
@@ -180,7 +180,7 @@ fn view(viewer: Viewer, state: &mut RunState, only: Option<u32>, now: Time) -> V
     let run = state.run_snapshot(now);
     View {
         viewer,
-        assessment: Assessment::new(&run),
+        assessment: state.assessment(),
         past: run.pasts[0].clone(),
         bytes_sent: state.bytes_sent(0),
         snapshot: run.snapshot,

@@ -42,7 +42,7 @@ pub(crate) fn home(snapshot: &Snapshot) -> ViewId {
 /// Performs an action for the [list](Purpose::List).
 pub(crate) fn perform(action: Action, list: &mut Problems, page_rows: u16, ui: &UiState) -> Outcome {
     if action == Action::Copy {
-        return Outcome::Copy(list.selected(ui).map(Problem::text_with_keys));
+        return Outcome::Copy(list.selected(ui).map(|problem| problem.text.clone()));
     }
 
     if let Some(by) = row_step(action, page_rows) {

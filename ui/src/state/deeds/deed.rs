@@ -106,7 +106,12 @@ fn of_recovery(snapshot: &Snapshot, assessment: &Assessment, fault: &FaultLine, 
     let is_well = status.severity.is_none();
     let tone = if is_well { Tone::Good } else { Tone::Busy };
     let is_outcome = is_well || snapshot.clock.elapsed >= since + SETTLING;
-    Progress { is_outcome, ..Progress::ongoing(tone, format!("{} is over: {}", fault.text, status.text)) }
+    let text = match fault.nodes[..] {
+        [node] if is_well => format!("{} is back, and {}", snapshot.node_name(node), status.text),
+        _ if is_well => format!("The fault is over, and {}", status.text),
+        _ => "The fault is over, but the nodes haven't recovered yet".to_owned(),
+    };
+    Progress { is_outcome, ..Progress::ongoing(tone, text) }
 }
 
 fn is_connected(node: &Node, other: u32) -> bool {

@@ -1,13 +1,13 @@
 //! One incident is one problem and one event.
 
+use super::headlines;
 use crate::state::diagnosis::{Assessment, Condition, ProblemGroup};
-use crate::state::limits::GROUPED_REPORTS;
-use crate::state::model::{Direction, EventGroup, Node, RunKind, RunSnapshot, Severity, Snapshot};
+use crate::state::limits::{ACTIONS, GROUPED_REPORTS};
+use crate::state::model::{Direction, EventGroup, RunKind, RunSnapshot, Severity, Snapshot};
 use crate::state::{Happening, Incident, RunEvent};
 use crate::testing::run::{Run, block, id};
-use rumormill_node::proto::{BanReason, ConnectionId, DisconnectReason, Event, PeerTraffic};
+use rumormill_node::proto::{BanReason, ConnectionId, DisconnectReason, Event, PeerTraffic, Time};
 use rumormill_node::wire::GoodbyeReason;
-use std::sync::Arc;
 use std::time::Duration;
 
 const NAMES: [&str; 5] = ["ann", "ben", "cyd", "dee", "eve"];
@@ -50,10 +50,6 @@ fn texts(run: &mut Run, millis: u64) -> Vec<String> {
 
 fn problems(snapshot: &Snapshot) -> Vec<ProblemGroup> {
     Assessment::new(snapshot).problems().to_vec()
-}
-
-fn headlines(snapshot: &Snapshot) -> Vec<String> {
-    problems(snapshot).into_iter().map(|group| group.headline).collect()
 }
 
 fn see_shutdown(run: &mut Run, millis: u64, node: u32, peer: u32, connection: u64) {
@@ -140,11 +136,11 @@ fn with_split() -> Run {
 fn split_is_one_problem_and_one_event_once_it_has_lasted() {
     let mut run = with_split();
     let snapshot = look(&mut run, 101_000);
-    assert_eq!(headlines(&snapshot), ["bans split the network: 3 nodes are banned by dee, eve"]);
-    assert_eq!(problems(&snapshot)[0].parts, snapshot.problems);
+    assert_eq!(headlines(&snapshot), ["dee and eve are cut off by bans"]);
+    assert_eq!(problems(&snapshot)[0].parts, snapshot.problems[1..]);
 
-    assert!(!texts(&mut run, 102_999).concat().contains("split"));
-    assert_eq!(texts(&mut run, 103_000), ["the network split: 3 nodes were banned by dee, eve", "5 nodes started"]);
+    assert!(!texts(&mut run, 102_999).concat().contains("cut off"));
+    assert_eq!(texts(&mut run, 103_000), ["dee and eve were cut off from the others", "5 nodes started"]);
 }
 
 #[test]
@@ -160,46 +156,63 @@ fn end_of_a_split_tells_the_reorgs_that_follow() {
     run.run_state.fold.add_to_journal(4, incident);
 
     let texts = texts(&mut run, 282_000);
-    assert_eq!(texts[0], "the split ended after 3m 00s, and eve dropped 36 blocks");
-    assert_eq!(texts.len(), 3);
+    assert_eq!(texts[..2], ["eve dropped 36 blocks in a reorg", "dee and eve are back"]);
+    assert_eq!(texts.len(), 4);
 }
 
-/// Each end of `eve`'s links to some peers gets ten pongs, of which the first are late by some time.
-fn with_late_pongs(peers: u32, late: usize, delay: Duration) -> Run {
+#[test]
+fn split_without_reports_is_not_dated_to_the_start_of_its_watcher() {
+    let mut run = Run::of_kind(RunKind::Watch, &NAMES[..4], 1_700_000_000);
+    for node in 0..4 {
+        run.started(0, node, 0);
+    }
+    run.connect(0, 0, 1, 1);
+    run.connect(0, 2, 3, 2);
+    look(&mut run, 1_000);
+    assert_eq!(texts(&mut run, 3_000)[0], "cyd and dee were cut off before you began watching");
+}
+
+#[test]
+fn late_pongs_blame_nobody() {
     let mut run = mesh();
-    for peer in 0..peers {
-        for pong in 0..10 {
-            let time = Duration::from_millis(1) + if pong < late { delay } else { Duration::ZERO };
+    for peer in 0..4 {
+        for millis in [900, 900, 900, 1] {
+            let time = Duration::from_millis(millis);
             run.event(10_000, peer, Event::RoundTrip { connection: ConnectionId(connection(peer, 4)), time });
         }
     }
-    run
+    assert_eq!(headlines(&look(&mut run, 11_000)), [""; 0]);
 }
 
 #[test]
-fn late_pongs_on_most_links_of_a_node_blame_its_machine() {
-    let late = Duration::from_millis(150);
-    let found = |peers, pongs, delay| headlines(&look(&mut with_late_pongs(peers, pongs, delay), 11_000));
-
-    assert_eq!(found(4, 2, late), ["all of eve's links are slow or lost, and nobody else's"]);
-    assert_eq!(found(3, 2, late), ["3 of eve's 4 links are slow or lost, and nobody else's"]);
-    assert_eq!(found(2, 2, late), [""; 0]);
-    assert_eq!(found(4, 1, late), [""; 0]);
-    assert_eq!(found(4, 2, late - Duration::from_micros(1)), [""; 0]);
-}
-
-#[test]
-fn strip_shows_what_only_the_watcher_has_seen() {
-    let mut run = with_late_pongs(4, 2, Duration::from_secs(1));
+fn bad_links_of_one_node_are_one_problem_and_one_event_and_show_in_its_strip() {
+    let mut run = mesh();
+    for millis in [6_000, 8_000, 10_000] {
+        for peer in 0..3 {
+            run.disconnect(millis, peer, 4, connection(peer, 4));
+            run.disconnect(millis, 4, peer, connection(peer, 4));
+            run.connect(millis + 100, 4, peer, connection(peer, 4));
+        }
+    }
     let first = look(&mut run, 11_000);
     assert_eq!(Assessment::new(&first).status().text, "eve has bad links");
+    assert_eq!(headlines(&first), ["3 of eve's links are silent or keep dropping"]);
 
     let later = look(&mut run, 15_000);
     let troubles = &later.pasts[0].records[&4].troubles;
     assert_eq!(troubles.len(), 1);
     assert_eq!(troubles[0].until - troubles[0].from, Duration::from_secs(4));
     assert_eq!(later.pasts[0].records[&0].troubles, []);
-    assert_eq!(later.pasts[0].events[0].event.text, "eve has bad links");
+    assert_eq!(texts(&mut run, 70_000), ["eve's links recovered", "eve's links began to fail", "5 nodes started"]);
+}
+
+#[test]
+fn watcher_does_not_vouch_for_the_time_before_it_began() {
+    let mut run = mesh();
+    let incident = Incident { at: Time(run.now(0).0 - 600_000_000), what: Happening::Started };
+    run.apply(0, RunEvent::Incidents { node: 0, incidents: vec![incident] });
+    let snapshot = look(&mut run, 1_000);
+    assert_eq!(snapshot.pasts[0].records[&0].since, snapshot.clock.began);
 }
 
 fn condition(run: &mut Run, millis: u64, node: usize) -> Condition {
@@ -226,7 +239,7 @@ fn nodes_that_are_lost_for_one_reason_are_one_problem() {
     for node in 2..5 {
         run.apply(10_000, RunEvent::Silent { node, reason: "no route to host".to_owned() });
     }
-    assert_eq!(headlines(&look(&mut run, 11_000)), ["3 nodes don't answer from here: cyd, dee, eve"]);
+    assert_eq!(headlines(&look(&mut run, 11_000)), ["cyd, dee and eve haven't answered for 1 s"]);
 }
 
 #[test]
@@ -238,12 +251,12 @@ fn death_of_the_only_miner_is_one_problem_and_one_event() {
         run.disconnect(10_000, peer, 1, connection(peer, 1));
     }
 
-    for (millis, parts) in [(11_000, 0), (60_000, 2)] {
+    for (millis, parts) in [(11_000, 0), (60_000, 1)] {
         let snapshot = look(&mut run, millis);
         assert_eq!(headlines(&snapshot), ["ben, the only miner, is down, so the chain has halted"]);
         assert_eq!(problems(&snapshot)[0].parts.len(), parts);
     }
-    assert_eq!(texts(&mut run, 60_000), ["ben is down: its process has ended", "5 nodes started"]);
+    assert_eq!(texts(&mut run, 60_000), ["ben is down", "5 nodes started"]);
 }
 
 #[test]
@@ -252,7 +265,7 @@ fn watcher_names_both_nodes_with_one_key() {
     for node in 0..2 {
         run.event(0, node, Event::Started { id: id(0), height: 0, tip: block(0), balance: 0, max_peers: 8, mining: Some(9) });
     }
-    assert_eq!(headlines(&look(&mut run, 10_000)), ["two nodes have the same key: ann and ben"]);
+    assert_eq!(headlines(&look(&mut run, 10_000)), ["ann and ben have the same key"]);
     assert!(Assessment::new(&look(&mut run, 10_000)).status().text.starts_with("two nodes have the same key"));
 
     run.started(11_000, 1, 0);
@@ -267,7 +280,7 @@ fn duplicate_key_explains_a_node_for_as_long_as_it_is_alone() {
     let mut run = Run::of_kind(RunKind::Node, &["ann"], 1_700_000_000);
     run.started(0, 0, 0);
     run.event(1_000, 0, Event::Warning { text: "duplicate node key: another node with this node's key runs at ::1".to_owned() });
-    assert_eq!(headlines(&look(&mut run, 3_600_000)), ["another node has ann's key, so it has no peers"]);
+    assert_eq!(headlines(&look(&mut run, 3_600_000)), ["ann has no peers, because another node has its key"]);
 
     let mut run = Run::of_kind(RunKind::Node, &["ann"], 1_700_000_000);
     run.started(0, 0, 0);
@@ -277,15 +290,49 @@ fn duplicate_key_explains_a_node_for_as_long_as_it_is_alone() {
 }
 
 #[test]
-fn peer_that_takes_most_of_the_bandwidth_is_named() {
-    let with_rates = |heavy, other| {
-        let mut snapshot = Arc::unwrap_or_clone(mesh().snapshot(10_000));
-        let Node { peers, .. } = &mut snapshot.nodes[1];
-        peers[0].rate.1 = heavy;
-        peers[1].rate.1 = other;
-        headlines(&snapshot)
-    };
-    assert_eq!(with_rates(500_000, 125_000), ["ann takes 500 kB/s from ben"]);
-    assert_eq!(with_rates(499_999, 0), [""; 0]);
-    assert_eq!(with_rates(500_000, 125_001), [""; 0]);
+fn warning_is_only_listed_for_scripts() {
+    let mut run = mesh();
+    run.event(1_000, 0, Event::Warning { text: "a message is too long to be sent".to_owned() });
+    let snapshot = look(&mut run, 2_000);
+    assert_eq!(headlines(&snapshot), [""; 0]);
+    assert_eq!(snapshot.problems[0].text, "ann, 1 s ago: a message is too long to be sent");
+}
+
+/// Whether `ann` is in a crash loop at a time, if its runs have ended in these ways every ten seconds.
+fn keeps_crashing(ends: &[Happening], millis: u64) -> bool {
+    let mut run = Run::of_kind(RunKind::Node, &["ann"], 1_700_000_000);
+    run.started(0, 0, 0);
+    for (at, what) in (10_000..).step_by(10_000).zip(ends.iter().cloned()) {
+        run.apply(at, RunEvent::Incidents { node: 0, incidents: vec![Incident { at: run.now(at - 1), what }] });
+        run.started(at, 0, 0);
+    }
+    headlines(&look(&mut run, millis)).contains(&"ann keeps crashing".to_owned())
+}
+
+#[test]
+fn crash_loop_lasts_from_the_third_crash_until_a_run_of_a_minute_or_an_orderly_stop() {
+    use Happening::{Crashed, Stopped};
+    assert!(!keeps_crashing(&[Crashed, Crashed], 21_000));
+    assert!(keeps_crashing(&[Crashed, Crashed, Crashed], 89_999));
+    assert!(!keeps_crashing(&[Crashed, Crashed, Crashed], 90_000));
+    assert!(!keeps_crashing(&[Crashed, Crashed, Crashed, Stopped], 41_000));
+}
+
+#[test]
+fn faults_of_an_earlier_recording_keep_their_log_lines() {
+    let mut run = Run::new(2);
+    run.apply(10_000, RunEvent::fault("fault #1: pause n0".to_owned()));
+    run.apply(10_000, RunEvent::fault("fault #2: kill n1".to_owned()));
+    run.apply(10_000, RunEvent::Down { node: 1, reason: "killed".to_owned() });
+    assert_eq!(texts(&mut run, 11_000), ["fault #2: kill n1", "fault #1: pause n0"]);
+}
+
+#[test]
+fn repeated_action_is_counted_as_far_as_it_is_remembered() {
+    let mut run = Run::new(2);
+    for second in 0..=ACTIONS as u64 {
+        run.apply(second * 1_000, RunEvent::action(Some(1), "You paused n1".to_owned()));
+        run.apply(second * 1_000, RunEvent::fault(format!("fault #{second}: pause n1")));
+    }
+    assert_eq!(texts(&mut run, 100_000), ["You paused n1 (96 times in 1m 35s)"]);
 }

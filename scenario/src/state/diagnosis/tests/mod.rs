@@ -1,13 +1,13 @@
 mod incidents;
 
 use super::agreement::names;
+use super::progress::MIN_RUN_LAG;
 use super::*;
 use crate::state::model::{
-    BlockLine, BlockPlace, ChainBlock, Clock, Fork, Link, LinkEnd, Load, Mining, ReputationChange, RunKind, Stall, Sync,
-    SyncPhase,
+    Ban, BlockLine, BlockPlace, ChainBlock, Clock, FaultKind, Fork, Link, LinkEnd, Load, Mining, NodeState, Outbox, Peer,
+    ProblemKind, ReputationChange, RunKind, Severity, Stall, Subject, Sync, SyncPhase,
 };
 use crate::testing::snapshots;
-use rumormill_node::proto::KindTraffic;
 
 const NOW: u64 = 1000;
 
@@ -74,6 +74,11 @@ fn assert_no_problems(snapshot: &Snapshot) {
     assert_eq!(diagnose(snapshot), []);
 }
 
+/// What the dashboard lists.
+fn headlines(snapshot: &Snapshot) -> Vec<String> {
+    Assessment::new(snapshot).problems().iter().map(|group| group.headline.clone()).collect()
+}
+
 #[test]
 fn healthy_network_has_no_problems() {
     assert_no_problems(&healthy());
@@ -89,10 +94,14 @@ fn node_down_is_reported_with_its_reason() {
     node.peers.clear();
     let found = problem(&snapshot);
     assert_eq!((found.kind, found.severity, found.subject), (ProblemKind::NodeDown, Severity::Critical, Subject::Node(2)));
-    assert!(found.text.starts_with("n2 down 12 s: killed manually"), "{}", found.text);
+    assert!(found.text.starts_with("n2 is down (killed manually)"), "{}", found.text);
     assert_eq!(health(&snapshot), (Some(Severity::Critical), "DEGRADED 1 down".to_owned()));
+    assert_eq!(headlines(&snapshot), ["n2 is down"]);
+
     snapshot.faults = vec![snapshots::fault(3, FaultKind::Kill, &[0, 2], "", NOW - 12, Some(NOW + 17))];
-    assert!(problem(&snapshot).text.contains("; back in 17 s"));
+    assert_eq!(headlines(&snapshot), [""; 0], "the user has asked for it");
+    assert_eq!(problem(&snapshot).kind, ProblemKind::NodeDown, "scripts are still told");
+    assert_eq!(health(&snapshot).1, "DEGRADED 1 down");
 }
 
 #[test]
@@ -153,7 +162,8 @@ fn partition_is_reported_with_groups_and_fault() {
     snapshot.faults = vec![snapshots::fault(2, FaultKind::Partition, &[], "", 1, Some(NOW + 41))];
     let found = problem(&snapshot);
     assert_eq!((found.kind, found.subject), (ProblemKind::Partition, Subject::Cluster));
-    assert_eq!(found.text, "n2, n3 are cut off from n0, n1: links cut by fault #2, 41 s left");
+    assert_eq!(found.text, "n2 and n3 are cut off by a fault");
+    assert_eq!(headlines(&snapshot), [""; 0]);
     assert_eq!(health(&snapshot).1, "SPLIT n0, n1 | n2, n3");
     snapshot.links[1].cut = false;
     assert_no_problems(&snapshot);
@@ -182,18 +192,6 @@ fn dashboard_of_a_class_does_not_connect_members_that_are_separated() {
     assert_eq!(health(&snapshot).1, "SPLIT n1 | n2, n3");
     snapshot.links.iter_mut().for_each(|link| link.cut = false);
     assert_eq!(health(&snapshot).1, "HEALTHY");
-}
-
-#[test]
-fn partition_is_attributed_to_all_faults_that_cut_links() {
-    let mut snapshot = partitioned();
-    for (number, kind, cause) in
-        [(1, FaultKind::Cut, "fault #1"), (2, FaultKind::Partition, "faults #1, #2"), (3, FaultKind::Other, "faults #1, #2")]
-    {
-        snapshot.faults.push(snapshots::fault(number, kind, &[], "", 1, None));
-        let text = problem(&snapshot).text;
-        assert!(text.ends_with(cause), "{text}");
-    }
 }
 
 #[test]
@@ -240,12 +238,12 @@ fn deep_forks_are_critical_and_shallow_ones_are_not() {
     fork(&mut snapshot, 1, 100);
     let found = problem(&snapshot);
     assert_eq!((found.kind, found.severity), (ProblemKind::TipsDisagree, Severity::Warning));
-    let expected = "fork since block 99 for 20 s, 1 block deep: branch 0000 (n0, n2, n3), branch ff00 (n1);";
+    let expected = "n1 disagrees with the others on block 100. The next block will decide";
     assert!(found.text.starts_with(expected), "{}", found.text);
     fork(&mut snapshot, 1, 97);
     let found = problem(&snapshot);
     assert_eq!((found.kind, found.severity), (ProblemKind::TipsDisagree, Severity::Critical));
-    assert!(found.text.contains("4 blocks deep"), "{}", found.text);
+    assert!(found.text.ends_with("on block 100"), "{}", found.text);
     assert_eq!(health(&snapshot), (Some(Severity::Critical), "FORK tips disagree".to_owned()));
 }
 
@@ -295,7 +293,7 @@ fn fork_is_reported_while_both_branches_grow() {
     fork(&mut snapshot, 1, 95);
     let found = problem(&snapshot);
     assert_eq!((found.kind, found.severity), (ProblemKind::TipsDisagree, Severity::Critical));
-    assert!(found.text.contains("since block 94"), "{}", found.text);
+    assert!(found.text.contains("on block 99"), "{}", found.text);
 }
 
 #[test]
@@ -305,11 +303,11 @@ fn lagging_node_is_reported_with_the_state_of_its_peers() {
     (node.state, node.lag, node.height, node.state_since) = (NodeState::Lagging, 6, 94, seconds(NOW - 30));
     let found = problem(&snapshot);
     assert_eq!((found.kind, found.severity, found.subject), (ProblemKind::Lagging, Severity::Warning, Subject::Node(1)));
-    assert!(found.text.starts_with("n1 is 6 blocks behind for 30 s: 2 of its 2 peers have newer blocks"), "{}", found.text);
+    assert!(found.text.ends_with("n1 is 6 blocks behind"), "{}", found.text);
     snapshot.nodes[1].peers[0].height = 94;
-    assert!(problem(&snapshot).text.contains("1 of its 2 peers has newer blocks"));
+    assert!(problem(&snapshot).text.ends_with("behind"));
     snapshot.nodes[1].peers.iter_mut().for_each(|peer| peer.height = 94);
-    assert!(problem(&snapshot).text.contains("nothing newer"));
+    assert!(problem(&snapshot).text.contains("no peer reports a newer one"));
 }
 
 #[test]
@@ -318,23 +316,21 @@ fn watcher_names_a_paused_download_and_not_how_long_it_has_seen_the_lag() {
     let node = &mut snapshot.nodes[1];
     node.state = NodeState::Lagging;
     node.lag = 6;
-    assert!(problem(&snapshot).text.starts_with("n1 is 6 blocks behind: "));
+    assert!(problem(&snapshot).text.ends_with("n1 is 6 blocks behind"));
 
     snapshot.nodes[1].sync.phase = SyncPhase::Paused;
-    assert!(problem(&snapshot).text.starts_with("n1 has its sync paused, 6 blocks behind: "));
+    assert!(problem(&snapshot).text.starts_with("n1 has its sync paused. "));
     snapshot.nodes[1].state = NodeState::Ok;
     snapshot.nodes[1].lag = 0;
     assert_eq!(Assessment::new(&snapshot).status().text, "n1 has its sync paused");
 }
 
 #[test]
-fn flood_is_reported_once_with_its_kind() {
+fn flood_is_reported_once() {
     let mut snapshot = healthy();
-    let traffic = |kind: &'static str, received| KindTraffic { kind: kind.into(), messages: (received, 0), bytes: (0, 0) };
-    let kinds = Some([traffic("ping", 10), traffic("custom", 11)].into());
     let flooder =
         Peer { connection: 99, id: "ab".repeat(32), name: "dave".to_owned(), node: None, ..snapshot.nodes[0].peers[0].clone() };
-    let flooder = Peer { message_rate: 1_500, kinds, ..flooder };
+    let flooder = Peer { message_rate: 1_500, ..flooder };
     for node in &mut snapshot.nodes {
         node.peers.push(flooder.clone());
     }
@@ -342,7 +338,7 @@ fn flood_is_reported_once_with_its_kind() {
 
     snapshot.kind = RunKind::Watch;
     let found = problem(&snapshot);
-    assert_eq!(found.text, "dave floods n0 with 1,500 messages a second; most of its messages were of the kind \"custom\"");
+    assert_eq!(found.text, "dave floods n0 with 1,500 messages a second");
     assert_eq!(found.subject, Subject::Peer { node: 0, connection: 99 });
 }
 
@@ -353,7 +349,7 @@ fn paused_node_is_not_reported_as_lagging() {
     (snapshot.nodes[1].state, snapshot.nodes[1].lag) = (NodeState::Lagging, 2);
     let found = problem(&snapshot);
     assert_eq!((found.kind, found.subject), (ProblemKind::NodePaused, Subject::Node(1)));
-    assert_eq!(found.text, "n1 paused by fault #7, 17 s left, 2 blocks behind");
+    assert_eq!(found.text, "n1 is paused");
 }
 
 #[test]
@@ -372,18 +368,19 @@ fn stalled_sync_is_a_warning() {
     };
     let found = problem(&snapshot);
     assert_eq!((found.kind, found.severity), (ProblemKind::Syncing, Severity::Notice));
-    assert_eq!(found.text, "n1 syncing from n2: 40 blocks missing, 12.0/s, a few seconds left");
+    assert_eq!(found.text, "n1 is syncing, with 40 blocks to go (a few seconds left)");
+    assert_eq!(headlines(&snapshot), [""; 0]);
     snapshot.nodes[1].sync.stalled_since = Some(seconds(NOW - 15));
     let found = problem(&snapshot);
     assert_eq!((found.kind, found.severity), (ProblemKind::SyncStalled, Severity::Warning));
-    assert_eq!(found.text, "n1 sync stalled at 60 for 15 s: 40 blocks missing, nothing arrives from n2");
+    assert_eq!(found.text, "n1's sync has stalled at block 60 for 15 s");
 }
 
 #[test]
 fn blocks_that_are_not_stored_are_a_problem() {
     let mut snapshot = healthy();
     snapshot.nodes[1].unstored_blocks = 3;
-    assert_eq!(problem(&snapshot).text, "n1 cannot store 3 blocks, which stay in memory");
+    assert_eq!(problem(&snapshot).text, "n1 can't save 3 blocks");
 }
 
 #[test]
@@ -391,22 +388,15 @@ fn node_without_peers_is_reported_once() {
     let mut snapshot = healthy();
     snapshot.nodes[1].peers.clear();
     assert_eq!(problem(&snapshot).kind, ProblemKind::NoPeers);
-    // Their number is not reported at once.
-    assert!(problem(&snapshot).text.contains("no connection to its known addresses"), "{}", problem(&snapshot).text);
+    assert!(problem(&snapshot).text.ends_with("n1 has no peers"), "{}", problem(&snapshot).text);
     snapshot.nodes[1].is_first = true;
-    assert!(problem(&snapshot).text.contains("it has no known addresses"));
+    assert!(problem(&snapshot).text.contains("start it with an address"));
     snapshot.nodes[1].known_addresses = 12;
-    assert!(problem(&snapshot).text.contains("no connection to its 12 known addresses"));
+    assert!(problem(&snapshot).text.ends_with("n1 has no peers"));
     snapshot.links = vec![Link { from: 0, to: LinkEnd::Node(1), cut: true, ..Link::default() }];
     snapshot.faults = vec![snapshots::fault(7, FaultKind::Partition, &[], "", 1, Some(NOW + 17))];
-    assert!(problem(&snapshot).text.contains("links cut by fault #7"), "{}", problem(&snapshot).text);
-    snapshot.faults.push(snapshots::fault(8, FaultKind::Partition, &[], "", 1, None));
-    (snapshot.faults[0].nodes, snapshot.faults[1].nodes) = (vec![1], vec![2]);
-    snapshot.nodes[0].height += 7;
-    let text = problem(&snapshot).text;
-    assert!(text.contains("7 blocks behind: links cut by fault #7"), "{text}");
+    assert!(problem(&snapshot).text.contains("a fault cuts it off"), "{}", problem(&snapshot).text);
     assert!(health(&snapshot).1.starts_with("SPLIT n0 | n1"), "{}", health(&snapshot).1);
-    snapshot.nodes[0].height -= 7;
     snapshot.links.clear();
     snapshot.faults.clear();
     (snapshot.nodes[1].state, snapshot.nodes[1].lag) = (NodeState::Lagging, 7);
@@ -426,7 +416,7 @@ fn bans_of_the_same_peer_are_reported_once() {
     }
     let found = problem(&snapshot);
     assert_eq!(found.kind, ProblemKind::Banned("1".to_owned()));
-    assert!(found.text.starts_with("n1 banned by n0 and 2 more for another 10m 00s: malformed frame"), "{}", found.text);
+    assert!(found.text.starts_with("n0, n2 and n3 have banned n1 (malformed frame). The ban ends in 10m 00s"), "{}", found.text);
     snapshot.clock.elapsed = seconds(NOW + 600);
     assert!(diagnose(&snapshot).iter().all(|problem| !matches!(problem.kind, ProblemKind::Banned(_))));
 }
@@ -437,16 +427,23 @@ fn falling_reputation_is_reported_with_reasons() {
     let peer = &mut snapshot.nodes[0].peers[0];
     let change =
         |at: u64, delta: f64, reason: &str| ReputationChange { at: seconds(at), delta, value: 0.0, reason: reason.into() };
-    peer.reputation = 26.0;
+    peer.reputation = -28.0;
     peer.reputation_history = vec![
-        change(NOW - 5, -12.0, "late block"),
+        change(NOW - 5, -12.0, "answered late"),
         change(NOW - 6, -12.0, "late block"),
         change(NOW - 7, -4.0, "malformed frame"),
     ];
     let subject = Subject::Peer { node: 0, connection: peer.connection };
     let found = problem(&snapshot);
     assert_eq!((found.kind, found.subject), (ProblemKind::LowReputation, subject));
-    assert_eq!(found.text, "n1 lost 28 reputation at n0: late block (2 times), malformed frame");
+    assert_eq!(found.text, "n1 is losing reputation for answering late (28 points at n0 in the last minute)");
+
+    snapshot.clock.elapsed = seconds(NOW + 4);
+    assert_eq!(headlines(&snapshot), ["n1 is losing reputation for answering late"]);
+    snapshot.clock.elapsed = seconds(NOW + 5);
+    assert_eq!(headlines(&snapshot), [""; 0]);
+    assert_eq!(health(&snapshot).0, Some(Severity::Warning), "scripts are told for a minute");
+
     snapshot.nodes[0].peers[0].reputation_history.iter_mut().for_each(|change| change.at = seconds(NOW - 200));
     assert_no_problems(&snapshot);
 }
@@ -482,7 +479,7 @@ fn chain_of_a_protocol_is_not_told_to_mine() {
 
     snapshot.nodes[2].has_built_blocks = true;
     let text = problem(&snapshot).text;
-    assert!(text.contains("the protocol has built none") && !text.contains("mine"), "{text}");
+    assert!(text.contains("The protocol has built no new block") && !text.contains("mine"), "{text}");
 }
 
 #[test]
@@ -492,13 +489,8 @@ fn stalled_chain_is_reported_with_its_cause() {
     snapshot.nodes.iter_mut().for_each(|node| (node.stall, node.tip_since) = (Some(stall), seconds(NOW - 120)));
     let found = problem(&snapshot);
     assert_eq!((found.kind, found.severity), (ProblemKind::ChainStalled, Severity::Warning));
-    let (what, cause) = found.text.split_once(": ").unwrap();
-    assert_eq!(what, "no new block for 2m 00s, expected every 4 s");
     // Four nodes with 10 hashes per second each.
-    assert!(
-        cause.starts_with("it takes 60.0k hashes, for which the miners need 25m 00s on average. Start more miners"),
-        "{cause}"
-    );
+    assert!(found.text.starts_with("There has been no new block for 2m 00s (the miners need 25m 00s for one"), "{}", found.text);
     assert_eq!(health(&snapshot).0, Some(Severity::Warning));
 
     let mut changed = snapshot.clone();
@@ -512,8 +504,8 @@ fn stalled_chain_is_reported_with_its_cause() {
         problem(&snapshot).text
     };
     assert!(cause(Stall { ahead: Some(seconds(3_600)), ..stall }, 10).contains("1h 00m ahead of the clock"));
-    assert!(cause(stall, 0).contains("the peers send none"));
-    assert!(cause(Stall { hashes: None, ..stall }, 10).contains("have left"));
+    assert!(cause(stall, 0).contains("Is any node mining?"));
+    assert!(cause(Stall { hashes: None, ..stall }, 10).contains("Is any node mining?"));
 }
 
 #[test]
@@ -522,7 +514,7 @@ fn overloaded_machine_is_reported() {
     snapshot.load = Load { lag: Duration::from_millis(1_200), cpu_percent: Some(380.0) };
     let found = problem(&snapshot);
     assert_eq!(found.kind, ProblemKind::Overload);
-    assert!(found.text.contains("1.2 s late, CPU 380%"), "{}", found.text);
+    assert!(found.text.contains("1.2 s late"), "{}", found.text);
     snapshot.load = Load { lag: Duration::from_millis(50), ..Load::default() };
     assert_no_problems(&snapshot);
     snapshot.links.iter_mut().for_each(|link| link.rtt = Some(seconds(3)));

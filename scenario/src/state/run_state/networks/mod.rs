@@ -90,10 +90,10 @@ impl RunState {
     }
 
     /// The past of each network in a snapshot of this state.
-    pub(super) fn pasts(&mut self, snapshot: &Snapshot, now: Time) -> Vec<Past> {
-        let mut pasts = vec![self.past(snapshot, now)];
+    pub(super) fn pasts(&mut self, snapshot: &Snapshot) -> Vec<Past> {
+        let mut pasts = vec![self.past(snapshot)];
         for (other, network) in self.networks.others.iter_mut().zip(&snapshot.other_networks) {
-            pasts.push(other.past(network, now));
+            pasts.push(other.past(network));
         }
         pasts
     }

@@ -27,6 +27,12 @@ use crate::state::records::{Happening, Incident};
 use rumormill_node::proto::Time;
 use std::time::Duration;
 
+/// The failing part of a node that keeps crashing. Only its journal shows that.
+pub(crate) const CRASHES: &str = "process";
+/// A crash loop has this many runs in a row that didn't stop in order. It is over once a run has lasted this long.
+const LOOP_CRASHES: usize = 3;
+const STABLE_RUN: Duration = Duration::from_secs(60);
+
 /// What an incident is about.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Class {
@@ -139,6 +145,23 @@ impl Journal {
             }
         }
         None
+    }
+
+    /// The number of crashes in a row, if the node is in a crash loop.
+    pub(crate) fn crash_loop(&self, now: Time) -> Option<usize> {
+        let mut crashes = 0;
+        let mut end = now;
+        for Incident { at, what } in about_runs(&self.incidents).rev() {
+            match what {
+                Happening::Stopped => break,
+                _ if end.since(*at) >= STABLE_RUN => break,
+                Happening::Started => {}
+                Happening::Crashed | Happening::Failed { .. } => crashes += 1,
+                _ => continue,
+            }
+            end = *at;
+        }
+        (crashes >= LOOP_CRASHES).then_some(crashes)
     }
 
     /// Whether the last thing that the node did was to shut down in order.

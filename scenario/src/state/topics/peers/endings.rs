@@ -1,11 +1,9 @@
 //! Classifies the reasons for which connections end.
 
 use crate::state::model::EndedBy;
+use crate::state::records::Reason;
 use rumormill_node::proto::DisconnectReason;
 use rumormill_node::wire::{ErrorCode, GoodbyeReason};
-
-/// The reason for the departure of a peer that has said goodbye because it stops. Journals hold reasons as text.
-pub(crate) const SHUT_DOWN: &str = "it shut down";
 
 /// Whether one of the two ends has closed the connection without any fault.
 pub(crate) const fn is_orderly(reason: &DisconnectReason) -> bool {
@@ -43,5 +41,9 @@ pub(crate) const fn is_other_chain(reason: &DisconnectReason) -> bool {
 
 /// Why a connection ended, with few words for the most common reason.
 pub(crate) fn why_left(reason: &DisconnectReason) -> String {
-    if *reason == DisconnectReason::Goodbye(GoodbyeReason::ShuttingDown) { SHUT_DOWN.to_owned() } else { reason.to_string() }
+    if *reason == DisconnectReason::Goodbye(GoodbyeReason::ShuttingDown) {
+        Reason::SHUT_DOWN.to_owned()
+    } else {
+        reason.to_string()
+    }
 }

@@ -7,11 +7,12 @@
 //! | Neither, or it is unknown | `lost bob` | `alice lost bob` |
 
 use super::rows::{Kind, Row, Subject};
-use super::sentences::{called, common_reason, enumerate};
+use super::sentences::{Length, called, common_reason};
 use crate::state::model::EndedBy;
+use crate::state::records::Reason;
 use crate::state::topics::journal::Comeback;
 use crate::state::wording::Setting;
-use crate::values::format;
+use crate::values::format::{self, enumerate};
 use rumormill_node::shared_sort::SharedSort;
 use std::time::Duration;
 
@@ -27,7 +28,7 @@ impl Ends {
     }
 }
 
-pub(super) fn sentence(setting: Setting<'_>, row: &Row, repeats: Option<&str>) -> String {
+pub(super) fn sentence(setting: Setting<'_>, row: &Row, repeats: Option<&str>, length: Length) -> String {
     let mut links = Vec::new();
     for item in row.items.values() {
         let reporter = setting.fold.names.node(item.report.node).into_owned();
@@ -43,7 +44,12 @@ pub(super) fn sentence(setting: Setting<'_>, row: &Row, repeats: Option<&str>) -
 
     let mut last = departure(setting, &links, ended_by.unwrap_or(EndedBy::Network));
     if let Some(reason) = common_reason(row) {
-        last = format!("{last}: {reason}");
+        last = match (length, Reason::of(reason)) {
+            (Length::Full, _) => format!("{last}: {reason}"),
+            (_, Reason::Stopped) => format!("{} shut down", peers(&links)),
+            (_, Reason::Rejected) if setting.is_single => format!("{} dropped or banned this node", peers(&links)),
+            (_, reason) => last + &reason.clause(),
+        };
     }
     let Some(repeats) = repeats else { return last };
 
@@ -57,7 +63,10 @@ pub(super) fn sentence(setting: Setting<'_>, row: &Row, repeats: Option<&str>) -
         Kind::Recovery(_) => " and are back",
         _ => "",
     };
-    format!("{who} disconnected {repeats}{state}; last: {last}")
+    match length {
+        Length::Short => format!("{who} disconnected {repeats}{state}"),
+        Length::Full => format!("{who} disconnected {repeats}{state}; last: {last}"),
+    }
 }
 
 fn arrival(setting: Setting<'_>, row: &Row, links: &[Ends]) -> String {
@@ -107,9 +116,7 @@ fn departure(setting: Setting<'_>, links: &[Ends], ended_by: EndedBy) -> String 
 }
 
 fn peers(links: &[Ends]) -> String {
-    let mut names: Vec<String> = links.iter().map(|link| link.peer.clone()).collect();
-    names.shared_sort();
-    enumerate(&names, "peers")
+    enumerate(&distinct(links.iter().map(|link| link.peer.clone()).collect()), "peers")
 }
 
 /// The ends of a row's only link, in the same order whichever has reported.

@@ -3,14 +3,14 @@
 //! | File | Job |
 //! |---|---|
 //! | `rows` | Decides which incidents share a row |
-//! | `sentences` | Puts a row into words |
+//! | `sentences` | Puts a row or a story into words |
 //! | `links` | The same for rows about connections |
-//! | `grouped` | Makes the list for the dashboard, with one event for each incident |
 //! | `reorgs` | Adds the reorgs that no journal has |
 //!
-//! An experiment adds each incident as it happens. Journals also change in the past, so their list is made anew after each change.
+//! Scripts get a row for each kind of report, with its reason. The dashboard gets a short sentence for each
+//! [episode](crate::state::diagnosis::episodes), with those rows as its details. Both are made from the same reports, when they are
+//! needed and something has changed.
 
-mod grouped;
 mod links;
 mod reorgs;
 mod rows;
@@ -18,114 +18,206 @@ mod sentences;
 
 use super::{Echoes, Setting};
 use crate::state::diagnosis::History;
-use crate::state::diagnosis::episodes::Report;
-use crate::state::model::{Past, RecentEvent, Snapshot};
+use crate::state::diagnosis::episodes::{Action, Episode, Lead, Report, episodes};
+use crate::state::limits::{ACTIONS, GROUPED_REPORTS, REPEAT_GAP, RESTART_GAP};
+use crate::state::model::{EventGroup, Past, RecentEvent, Snapshot};
 use crate::state::records::Incident;
-use crate::state::topics::journal::{Comeback, Journal};
-use grouped::GroupedEvents;
+use crate::state::topics::bounded::push_bounded;
+use crate::state::topics::journal::Comeback;
 use rows::Rows;
 use rumormill_node::proto::Time;
 use rumormill_node::shared_sort::SharedSort;
 use rumormill_node::small_map::SmallMap;
+use sentences::Length;
+use std::collections::VecDeque;
 use std::sync::Arc;
 
 #[derive(Clone, Default)]
 pub(crate) struct RecentEvents {
-    rows: Rows,
-    /// What the dashboard of each watched node lists.
-    of_nodes: SmallMap<u32, Arc<[Arc<RecentEvent>]>>,
-    /// The revision of the journals and names that the rows were made from.
+    /// The latest reports of an experiment, which has no journals to read them from.
+    recent: VecDeque<Report>,
+    /// Its earlier ones, which are only folded.
+    settled: Rows,
+    actions: Vec<Action>,
+    /// The log lines of those actions, which scripts get instead.
+    faults: Vec<Arc<RecentEvent>>,
+    /// Rises whenever one of those has changed.
     revision: u64,
-    /// The number of reorgs at that time.
-    reorgs: u64,
-    grouped: GroupedEvents,
+
+    for_scripts: Lists,
+    past: Past,
+    past_revision: Option<u64>,
+}
+
+#[derive(Clone, Default)]
+struct Lists {
+    revision: Option<u64>,
+    of_run: Vec<Arc<RecentEvent>>,
+    of_nodes: SmallMap<u32, Arc<[Arc<RecentEvent>]>>,
 }
 
 impl RecentEvents {
-    /// Lists a fault, or a lasting change of a cluster.
-    pub(crate) fn add_fault(&mut self, time: Time, text: &str) {
-        self.rows.add_fault(time, text);
-        self.grouped.add_fault(time, text);
+    pub(crate) fn add_action(&mut self, at: Time, node: Option<u32>, sentence: &str) {
+        push_bounded(&mut self.actions, Action { at, node, sentence: sentence.to_owned() }, ACTIONS);
+        self.revision += 1;
+    }
+
+    /// The log line of a fault follows its action. Earlier versions have recorded only that line.
+    pub(crate) fn add_fault(&mut self, setting: Setting<'_>, at: Time, line: &str) {
+        if self.actions.last().is_none_or(|action| at.since(action.at) >= RESTART_GAP || self.is_fault(action)) {
+            self.add_action(at, None, line);
+        }
+        push_bounded(&mut self.faults, Arc::new(sentences::notice(setting, at, line)), ACTIONS);
+        self.revision += 1;
+    }
+
+    fn is_fault(&self, action: &Action) -> bool {
+        self.faults.last().is_some_and(|fault| fault.text == action.sentence)
     }
 
     /// Lists an incident of a node that has no journal.
     pub(crate) fn add_incident(&mut self, setting: Setting<'_>, node: u32, incident: Incident) {
-        let report = Report { node, incident, comeback: Comeback::None };
-        self.grouped.add(setting, report.clone());
-        self.rows.add(setting, report);
-    }
-
-    /// The events as the dashboard lists them. `history` has observed the snapshot.
-    pub(crate) fn past(&mut self, setting: Setting<'_>, snapshot: &Snapshot, history: &History) -> Past {
-        self.grouped.update(setting, snapshot, history);
-        Past {
-            network: snapshot.network.clone(),
-            events: Arc::clone(&self.grouped.events),
-            events_of_nodes: self.grouped.of_nodes.clone(),
-            records: snapshot.nodes.iter().filter_map(|node| Some((node.index, history.record_of(snapshot, node)?))).collect(),
+        if self.recent.len() >= GROUPED_REPORTS
+            && let Some(oldest) = self.recent.pop_front()
+        {
+            self.settled.add(setting, oldest, Vec::new());
         }
+        self.recent.push_back(Report { node, incident, comeback: Comeback::None });
+        self.revision += 1;
     }
 
     /// Fills in the events of the run, and those of each watched node. The snapshot already has its nodes and reorgs.
     pub(crate) fn fill(&mut self, setting: Setting<'_>, snapshot: &mut Snapshot) {
-        let fold = setting.fold;
-        if fold.has_journals() && (self.revision, self.reorgs) != (fold.revision(), snapshot.totals.reorgs) {
-            self.read_journals(setting, snapshot);
-        } else if self.revision != fold.revision() {
-            self.rows.forget_sentences();
+        let revision = Some(self.revision + setting.fold.revision() + snapshot.totals.reorgs);
+        if self.for_scripts.revision != revision {
+            let of_nodes = watched(setting).map(|node| (node, self.flat(setting.alone(), snapshot, Some(node)).into())).collect();
+            self.for_scripts = Lists { revision, of_run: self.flat(setting, snapshot, None), of_nodes };
         }
-        self.revision = fold.revision();
-        self.reorgs = snapshot.totals.reorgs;
 
-        snapshot.events = newest_first(self.rows.output(setting), reorgs::events(setting, &snapshot.reorgs, None));
+        snapshot.events.clone_from(&self.for_scripts.of_run);
         for node in &mut snapshot.nodes {
-            node.events = self.of_nodes.get(&node.index).cloned();
+            node.events = self.for_scripts.of_nodes.get(&node.index).cloned();
         }
     }
 
-    fn read_journals(&mut self, setting: Setting<'_>, snapshot: &Snapshot) {
-        self.rows = Rows::of(setting, reports_of(setting, setting.fold.journals()));
-        self.of_nodes.clear();
-        if setting.is_single {
-            return;
+    /// The events as the dashboard lists them, for the snapshot that was filled last.
+    pub(crate) fn past(&mut self, setting: Setting<'_>, snapshot: &Snapshot, history: &History) -> Past {
+        let revision = self.for_scripts.revision.map(|revision| revision + history.revision());
+        if self.past_revision != revision {
+            self.past_revision = revision;
+            let all = episodes(self.reports(setting, None), &self.actions, &setting.fold.names, Some(history));
+            self.past.events = grouped(setting, self.settled.clone(), all, reorgs::events(setting, &snapshot.reorgs, None));
+
+            self.past.events_of_nodes.clear();
+            for node in watched(setting) {
+                let own = episodes(self.reports(setting, Some(node)), &[], &setting.fold.names, None);
+                let reorgs = reorgs::events(setting.alone(), &snapshot.reorgs, Some(node));
+                self.past.events_of_nodes.insert(node, grouped(setting.alone(), Rows::default(), own, reorgs));
+            }
         }
 
-        let alone = Setting { is_single: true, ..setting };
-        for (index, journal) in setting.fold.journals() {
-            let rows = Rows::of(alone, reports_of(alone, [(index, journal)])).output(alone);
-            self.of_nodes.insert(*index, newest_first(rows, reorgs::events(alone, &snapshot.reorgs, Some(*index))).into());
+        let records = snapshot.nodes.iter().filter_map(|node| Some((node.index, history.record_of(snapshot, node)?))).collect();
+        Past { network: snapshot.network.clone(), records, ..self.past.clone() }
+    }
+
+    /// Those of all nodes or of one, oldest first and without echoes.
+    fn reports(&self, setting: Setting<'_>, only: Option<u32>) -> Vec<Report> {
+        let mut reports = Vec::new();
+        for (&node, journal) in setting.fold.journals().iter().filter(|(node, _)| only.is_none_or(|only| only == **node)) {
+            for (incident, comeback) in journal.with_comebacks() {
+                reports.push(Report { node, incident: incident.clone(), comeback });
+            }
         }
+        reports.shared_sort_by_key(|report| report.incident.at);
+
+        let mut echoes = Echoes::default();
+        reports.retain(|report| !echoes.is_echo(&setting.fold.names, report.node, &report.incident.what));
+        reports.extend(self.recent.iter().cloned());
+        reports
+    }
+
+    fn flat(&self, setting: Setting<'_>, snapshot: &Snapshot, only: Option<u32>) -> Vec<Arc<RecentEvent>> {
+        let mut events = if only.is_none() { self.faults.clone() } else { Vec::new() };
+        events.extend(in_full(setting, self.settled.clone(), self.reports(setting, only)));
+        events.extend(reorgs::events(setting, &snapshot.reorgs, only));
+
+        let mut events = newest_first(events);
+        // Recordings of earlier versions have a node that fails among the faults too.
+        events.dedup_by(|older, newer| older.reporter.is_none() && (older.time, &older.text) == (newer.time, &newer.text));
+        events
     }
 }
 
-/// Oldest first, and without echoes.
-fn reports_of<'a>(setting: Setting<'_>, journals: impl IntoIterator<Item = (&'a u32, &'a Journal)>) -> Vec<Report> {
-    let mut reports = Vec::new();
-    for (&node, journal) in journals {
-        for (incident, comeback) in journal.with_comebacks() {
-            reports.push(Report { node, incident: incident.clone(), comeback });
-        }
+/// The nodes that have a list of their own.
+fn watched(setting: Setting<'_>) -> impl Iterator<Item = u32> {
+    setting.fold.journals().keys().copied().filter(move |_| !setting.is_single)
+}
+
+fn in_full(setting: Setting<'_>, mut rows: Rows, reports: Vec<Report>) -> Vec<Arc<RecentEvent>> {
+    for report in reports {
+        rows.add(setting, report, Vec::new());
     }
+    rows.into_rows().filter_map(|row| sentences::event(setting, &row, Length::Full)).collect()
+}
+
+fn details(setting: Setting<'_>, mut reports: Vec<Report>) -> Vec<Arc<RecentEvent>> {
     reports.shared_sort_by_key(|report| report.incident.at);
-
-    let mut echoes = Echoes::default();
-    reports.retain(|report| !echoes.is_echo(&setting.fold.names, report.node, &report.incident.what));
-    reports
+    newest_first(in_full(setting, Rows::default(), reports))
 }
 
-/// Both lists are given oldest first, which decides between events of the same time.
-fn newest_first(mut events: Vec<Arc<RecentEvent>>, reorgs: Vec<Arc<RecentEvent>>) -> Vec<Arc<RecentEvent>> {
-    events.extend(reorgs);
+/// Of two events with the same time, the later one in the list is newer.
+fn newest_first(mut events: Vec<Arc<RecentEvent>>) -> Vec<Arc<RecentEvent>> {
     events.shared_sort_by_key(|event| event.time);
     events.reverse();
-    events.dedup_by(|older, newer| is_repeated_as_fault(older, newer));
     events
 }
 
-/// Recordings of earlier versions have a node that fails among the faults too.
-fn is_repeated_as_fault(one: &RecentEvent, other: &RecentEvent) -> bool {
-    let has_fault = one.reporter.is_none() || other.reporter.is_none();
-    has_fault && (one.time, &one.text) == (other.time, &other.text)
+/// A story that has happened once or several times.
+struct Told {
+    event: RecentEvent,
+    count: u64,
+    parts: Vec<Report>,
+}
+
+/// Adds episodes and reorgs to some rows, and returns all their events, newest first.
+fn grouped(setting: Setting<'_>, mut rows: Rows, episodes: Vec<Episode>, reorgs: Vec<Arc<RecentEvent>>) -> Arc<[EventGroup]> {
+    let mut stories = Vec::new();
+    for Episode { lead, parts } in episodes {
+        match lead {
+            Lead::Report(report) => rows.add(setting, report, parts),
+            Lead::Story(at, story) => add_story(&mut stories, sentences::story(setting, at, &story), parts),
+        }
+    }
+
+    let mut groups = Vec::new();
+    for Told { mut event, count, parts } in stories {
+        event.text.extend(sentences::repeats(count, event.since, event.time).map(|repeats| format!(" ({repeats})")));
+        groups.push(EventGroup::new(Arc::new(event), details(setting, parts)));
+    }
+    for row in rows.into_rows() {
+        let Some(event) = sentences::event(setting, &row, Length::Short) else { continue };
+        let full = sentences::event(setting, &row, Length::Full).filter(|full| *full != event);
+        let parts = details(setting, row.items.into_values().flat_map(|item| item.parts).collect());
+        // A lead is among its own parts.
+        groups.push(EventGroup::new(event, if parts.len() > 1 { parts } else { Vec::from_iter(full) }));
+    }
+    groups.extend(reorgs.into_iter().map(EventGroup::from));
+
+    groups.shared_sort_by_key(|group| group.event.time);
+    groups.reverse();
+    groups.into()
+}
+
+fn add_story(stories: &mut Vec<Told>, event: RecentEvent, parts: Vec<Report>) {
+    let repeated = stories.iter().rposition(|it| it.event.text == event.text && event.time.since(it.event.time) < REPEAT_GAP);
+    let mut told = Told { event, count: 1, parts };
+    if let Some(position) = repeated {
+        let earlier = stories.remove(position);
+        told.event.since = earlier.event.since;
+        told.count += earlier.count;
+        told.parts.extend(earlier.parts);
+    }
+    stories.push(told);
 }
 
 #[cfg(test)]

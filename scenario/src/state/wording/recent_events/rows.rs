@@ -4,10 +4,9 @@
 //!    with a higher count. From its second drop on, a link has one item for all its drops and returns.
 //! 2. **Items that are alike share a row**: those of the same [`Kind`] and count that happened at the same moment.
 
-use super::sentences;
 use crate::state::diagnosis::episodes::Report;
 use crate::state::limits::{RECENT_EVENTS, REPEAT_GAP, RESTART_GAP, SAME_LOSS, SAME_MISBEHAVIOR, SAME_MOMENT};
-use crate::state::model::{EndedBy, RecentEvent, TxId};
+use crate::state::model::{EndedBy, TxId};
 use crate::state::records::Happening;
 use crate::state::topics::bounded::push_bounded;
 use crate::state::topics::journal::{Comeback, ends_run};
@@ -16,7 +15,6 @@ use rumormill_node::chain::NodeId;
 use rumormill_node::proto::Time;
 use std::collections::BTreeMap;
 use std::mem::{Discriminant, discriminant};
-use std::sync::Arc;
 use std::time::Duration;
 
 /// What incidents must have in common to be listed as one: all that a sentence about several of them says.
@@ -49,9 +47,6 @@ pub(super) enum Kind {
     Departure(Option<EndedBy>),
     /// A link that has dropped several times is up again.
     Recovery(Option<EndedBy>),
-
-    /// Its row has no items.
-    Fault(String),
 }
 
 impl Kind {
@@ -128,17 +123,15 @@ pub(super) struct Item {
     pub first: Time,
     pub last: Time,
     /// The reports that it stands for, if it leads episodes.
-    parts: Vec<Report>,
+    pub parts: Vec<Report>,
 }
 
 #[derive(Clone)]
 pub(super) struct Row {
     pub kind: Kind,
     /// The time of the item that it began with.
-    pub began: Time,
+    began: Time,
     pub items: BTreeMap<Subject, Item>,
-    /// Kept until the row changes, so that snapshots share it.
-    event: Option<Arc<RecentEvent>>,
 }
 
 impl Row {
@@ -171,25 +164,7 @@ pub(super) struct Rows {
 }
 
 impl Rows {
-    /// `reports` are given oldest first.
-    pub(super) fn of(setting: Setting<'_>, reports: Vec<Report>) -> Self {
-        let mut rows = Self::default();
-        for report in reports {
-            rows.add(setting, report);
-        }
-        rows
-    }
-
-    pub(super) fn add_fault(&mut self, time: Time, text: &str) {
-        let kind = Kind::Fault(text.to_owned());
-        self.lists[kind.list()].push(Row { kind, began: time, items: BTreeMap::new(), event: None });
-    }
-
-    pub(super) fn add(&mut self, setting: Setting<'_>, report: Report) {
-        self.add_with_parts(setting, report, Vec::new());
-    }
-
-    pub(super) fn add_with_parts(&mut self, setting: Setting<'_>, report: Report, parts: Vec<Report>) {
+    pub(super) fn add(&mut self, setting: Setting<'_>, report: Report, parts: Vec<Report>) {
         let kind = Kind::of(setting, &report);
         let subject = Subject::of(setting, &report);
         let time = report.incident.at;
@@ -207,34 +182,9 @@ impl Rows {
         }
     }
 
-    /// A name has changed.
-    pub(super) fn forget_sentences(&mut self) {
-        for row in self.lists.iter_mut().flat_map(|list| &mut list.0) {
-            row.event = None;
-        }
-    }
-
     /// List by list, with the links last: they come and go as a result of the other events.
-    pub(super) fn output(&mut self, setting: Setting<'_>) -> Vec<Arc<RecentEvent>> {
-        let mut events = Vec::new();
-        for row in self.lists.iter_mut().rev().flat_map(|list| &mut list.0) {
-            if row.event.is_none() {
-                row.event = sentences::event(setting, row).map(Arc::new);
-            }
-            events.extend(row.event.clone());
-        }
-        events
-    }
-
-    /// The same with the parts of each event.
-    pub(super) fn output_with_parts(self, setting: Setting<'_>) -> Vec<(Arc<RecentEvent>, Vec<Report>)> {
-        let mut events = Vec::new();
-        for row in self.lists.into_iter().rev().flat_map(|list| list.0) {
-            if let Some(event) = sentences::event(setting, &row) {
-                events.push((Arc::new(event), row.items.into_values().flat_map(|item| item.parts).collect()));
-            }
-        }
-        events
+    pub(super) fn into_rows(self) -> impl Iterator<Item = Row> {
+        self.lists.into_iter().rev().flat_map(|list| list.0)
     }
 }
 
@@ -305,7 +255,6 @@ impl List {
     fn take(&mut self, position: usize, subject: Subject) -> Option<Item> {
         let row = &mut self.0[position];
         let item = row.items.remove(&subject)?;
-        row.event = None;
         if row.items.is_empty() {
             self.0.remove(position);
         }
@@ -317,16 +266,11 @@ impl List {
         let mut later_rows = self.0.iter_mut().rev().take_while(|row| !row.items.contains_key(&subject));
         if let Some(row) = later_rows.find(|row| row.is_for(&kind, &item)) {
             row.items.insert(subject, item);
-            row.event = None;
             return;
         }
 
-        let mut row = Row { kind, began: item.last, items: BTreeMap::new(), event: None };
+        let mut row = Row { kind, began: item.last, items: BTreeMap::new() };
         row.items.insert(subject, item);
-        self.push(row);
-    }
-
-    fn push(&mut self, row: Row) {
         let limit = RECENT_EVENTS[row.kind.list()];
         push_bounded(&mut self.0, row, limit);
     }

@@ -1,43 +1,81 @@
-//! Puts a row into words. The sentences of a single node leave out its name.
+//! Puts a row or a story into words. The sentences of a single node leave out its name.
 
 use super::links;
 use super::rows::{Item, Kind, Row};
-use crate::state::diagnosis::episodes::Report;
+use crate::state::diagnosis::Cause;
+use crate::state::diagnosis::episodes::{Measure, Report, Sanction, Story};
 use crate::state::limits::{CLOCK_TOLERANCE, RESTART_GAP};
 use crate::state::model::{RecentEvent, Reorg, Severity};
-use crate::state::records::{Happening, NamedPeer};
+use crate::state::records::{Happening, NamedPeer, Reason};
 use crate::state::topics::journal::Comeback;
 use crate::state::wording::Setting;
-use crate::values::format::{self, plural};
+use crate::values::format::{self, enumerate, plural};
 use rumormill_node::proto::Time;
 use rumormill_node::util::sanitize;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
-/// `None` for an incident of a later version.
-pub(super) fn event(setting: Setting<'_>, row: &Row) -> Option<RecentEvent> {
-    let fold = setting.fold;
-    if let Kind::Fault(text) = &row.kind {
-        let at = fold.run_time(row.began).output();
-        let severity = Some(Severity::Notice);
-        return Some(RecentEvent {
-            at,
-            time: row.began,
-            since: row.began,
-            severity,
-            text: text.clone(),
-            ..RecentEvent::default()
-        });
-    }
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Length {
+    /// Who did what.
+    Short,
+    /// With the reason in the node's own words.
+    Full,
+}
 
+pub(super) fn notice(setting: Setting<'_>, time: Time, text: &str) -> RecentEvent {
+    let at = setting.fold.run_time(time).output();
+    RecentEvent { at, time, since: time, severity: Some(Severity::Notice), text: sanitize(text), ..RecentEvent::default() }
+}
+
+pub(super) fn story(setting: Setting<'_>, time: Time, story: &Story) -> RecentEvent {
+    let (mut nodes, severity): (BTreeSet<u32>, _) = match story {
+        Story::Action(action) => (action.node.into_iter().collect(), Severity::Notice),
+        Story::Sanction(Sanction { judges, measure: Measure::Drop, .. }) => (judges.clone(), Severity::Warning),
+        Story::Sanction(Sanction { judges, measure: Measure::Ban, .. }) => (judges.clone(), Severity::Critical),
+        Story::Began(cause) | Story::Found(cause) => (cause.nodes().into_iter().collect(), Severity::Warning),
+        Story::Ended(cause) => (cause.nodes().into_iter().collect(), Severity::Notice),
+    };
+    let names: Vec<String> = nodes.iter().map(|node| setting.fold.names.node(*node).into_owned()).collect();
+    let who = enumerate(&names, "nodes");
+    let [is, was] = if names.len() == 1 { ["is", "was"] } else { ["are", "were"] };
+    let reporter = nodes.first().copied();
+
+    let text = match story {
+        Story::Action(action) => return RecentEvent { nodes, ..notice(setting, time, &action.sentence) },
+        Story::Sanction(Sanction { measure, culprit, offense, .. }) => {
+            nodes.extend(setting.fold.names.index_of(&culprit.id));
+            let verb = if *measure == Measure::Ban { "banned" } else { "dropped" };
+            format!("{who} {verb} {}{}", called(setting, culprit), offense.clause())
+        }
+        Story::Began(Cause::Split(_) | Cause::Partition(_)) => format!("{who} {was} cut off from the others"),
+        Story::Found(Cause::Split(_) | Cause::Partition(_)) => format!("{who} {was} cut off before you began watching"),
+        Story::Ended(Cause::Split(_) | Cause::Partition(_)) => format!("{who} {is} back"),
+        Story::Began(Cause::BadLinks(_)) => format!("{who}'s links began to fail"),
+        Story::Found(Cause::BadLinks(_)) => format!("{who}'s links were already failing"),
+        Story::Ended(Cause::BadLinks(_)) => format!("{who}'s links recovered"),
+        Story::Began(Cause::Disk(_)) => format!("{who} failed to save its data to disk"),
+        Story::Found(Cause::Disk(_)) => format!("{who} was already failing to save its data"),
+        Story::Ended(Cause::Disk(_)) => format!("{who} can save its data again"),
+        Story::Began(Cause::Clock(_)) | Story::Found(Cause::Clock(_)) => {
+            format!("{who}'s clock was found to differ from its peers'")
+        }
+        Story::Ended(Cause::Clock(_)) => format!("{who}'s clock agrees with its peers' again"),
+    };
+    RecentEvent { severity: Some(severity), nodes, reporter, ..notice(setting, time, &text) }
+}
+
+/// `None` for an incident of a later version.
+pub(super) fn event(setting: Setting<'_>, row: &Row, length: Length) -> Option<Arc<RecentEvent>> {
+    let fold = setting.fold;
     let lead = row.items.values().min_by_key(|item| item.last)?;
     let since = row.items.values().map(|item| item.first).min()?;
     let repeats = repeats(lead.count, since, lead.last);
     let text = if row.kind.is_about_link() {
-        links::sentence(setting, row, repeats.as_deref())
+        links::sentence(setting, row, repeats.as_deref(), length)
     } else {
-        sentence(setting, row, lead, repeats.as_deref())?
+        sentence(setting, row, lead, repeats.as_deref(), length)?
     };
 
     let mut nodes = BTreeSet::new();
@@ -47,7 +85,7 @@ pub(super) fn event(setting: Setting<'_>, row: &Row) -> Option<RecentEvent> {
     }
 
     let at = fold.run_time(lead.last).output();
-    Some(RecentEvent {
+    Some(Arc::new(RecentEvent {
         at,
         time: lead.last,
         since,
@@ -57,7 +95,7 @@ pub(super) fn event(setting: Setting<'_>, row: &Row) -> Option<RecentEvent> {
         text: sanitize(&text),
         reorg: find_reorg(setting, &lead.report, at),
         reporter: Some(lead.report.node),
-    })
+    }))
 }
 
 /// `20 times in 4m 10s`. Journals and lists are bounded, so a count is only true together with its period.
@@ -81,7 +119,7 @@ const fn severity(report: &Report) -> Option<Severity> {
 }
 
 /// The sentence of a row that isn't about links: who did what, how often, and why.
-fn sentence(setting: Setting<'_>, row: &Row, lead: &Item, repeats: Option<&str>) -> Option<String> {
+fn sentence(setting: Setting<'_>, row: &Row, lead: &Item, repeats: Option<&str>, length: Length) -> Option<String> {
     let names: Vec<String> = row.items.values().map(|item| setting.fold.names.node(item.report.node).into_owned()).collect();
     let who = enumerate(&names, "nodes");
     let by = if setting.is_single { String::new() } else { format!(" by {who}") };
@@ -89,6 +127,12 @@ fn sentence(setting: Setting<'_>, row: &Row, lead: &Item, repeats: Option<&str>)
 
     let statement = match what {
         _ if matches!(row.kind, Kind::Outage(_)) => outage(setting, row, lead, &names),
+        Happening::Penalized { peer, reason } if length == Length::Short => {
+            format!("{} lost reputation{}", called(setting, peer), Reason::of(reason).clause())
+        }
+        Happening::Banned { peer, is_by_user: true, .. } if length == Length::Short => {
+            format!("You had {who} ban {}", called(setting, peer))
+        }
         Happening::Penalized { peer, .. } => format!("{} loses reputation", called(setting, peer)),
         Happening::Banned { peer, .. } => format!("{} was banned{by}", called(setting, peer)),
         Happening::AddressBanned { address, .. } => format!("{address} was banned{by}"),
@@ -107,8 +151,9 @@ fn sentence(setting: Setting<'_>, row: &Row, lead: &Item, repeats: Option<&str>)
         }
     };
 
-    // Each fault that kills a node gives another reason.
     let reason = match what {
+        _ if length == Length::Short => None,
+        // Each fault that kills a node gives another reason.
         Happening::Down { .. } if repeats.is_some() => None,
         // The statement says that the peer has restarted.
         Happening::Left { .. } => None,
@@ -211,15 +256,6 @@ pub(super) fn common_reason(row: &Row) -> Option<&str> {
 pub(super) fn called(setting: Setting<'_>, peer: &NamedPeer) -> String {
     let names = &setting.fold.names;
     names.index_of(&peer.id).map_or_else(|| peer.name.clone(), |index| names.node(index).into_owned())
-}
-
-/// `alice, bob and carol`, or for more their number.
-pub(super) fn enumerate(names: &[String], plural: &str) -> String {
-    match names {
-        [name] => name.clone(),
-        [first @ .., last] if first.len() <= 2 => format!("{} and {last}", first.join(", ")),
-        _ => format!("{} {plural}", names.len()),
-    }
 }
 
 /// The reorg that a node has reported at a time, if its blocks are still known.

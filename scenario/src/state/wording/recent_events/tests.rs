@@ -79,10 +79,10 @@ fn watched_node_has_only_its_own_events() {
 #[test]
 fn faults_and_their_effects_are_listed() {
     let mut run = Run::new(2);
-    run.apply(10_000, RunEvent::Down { node: 1, reason: "killed".to_owned() });
     run.apply(10_000, RunEvent::fault("fault #1: kill n1".to_owned()));
+    run.apply(10_000, RunEvent::Down { node: 1, reason: "killed".to_owned() });
     run.started(20_000, 1, 0);
-    assert_eq!(texts(&mut run, 21_000), ["n1 started", "fault #1: kill n1", "n1 is down: killed"]);
+    assert_eq!(texts(&mut run, 21_000), ["n1 started", "n1 is down: killed", "fault #1: kill n1"]);
 }
 
 #[test]

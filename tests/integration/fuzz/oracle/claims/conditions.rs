@@ -2,7 +2,7 @@
 
 use super::super::truth::Fact;
 use super::super::views::Viewer;
-use super::problems::{CLOCK_CHECK, STORE_RETRY};
+use super::problems::{CLOCK_CHECK, STORE_RETRY, keeps_crashing};
 use super::{Claim, Examination, NEWS};
 use rumormill_scenario::state::diagnosis::Condition;
 use rumormill_scenario::state::model::{Known, Node};
@@ -51,6 +51,7 @@ fn is_true(exam: &Examination<'_>, index: u32, shown: &Node, condition: Conditio
         Condition::Failing => {
             truth.held_within(Fact::DiskFull(index), STORE_RETRY)
                 || truth.held_within(Fact::ChainIsAhead(index), CLOCK_CHECK)
+                || keeps_crashing(exam, index)
                 || shown.sync.target > shown.height
         }
         Condition::Behind => truth.holds(Fact::KnowsBetterChain(index)) || others().any(is_below),

@@ -13,12 +13,13 @@ pub(super) fn check(exam: &mut Examination<'_>) {
     let text = &status.text;
 
     let is_calm = status.severity < Some(Severity::Warning);
-    let worst = view.snapshot.problems.first().filter(|problem| problem.severity >= Severity::Warning);
+    let worst = view.assessment.problems().first().filter(|group| group.problem.severity >= Severity::Warning);
     exam.expect(Claim::Header, !is_calm || worst.is_none(), || format!("\"{text}\" hides {worst:?}"));
     // That is what `status` and RPC say.
     if view.viewer == Viewer::Node {
         let (severity, health) = health(&view.snapshot);
-        exam.expect(Claim::Header, (severity < Some(Severity::Warning)) == is_calm, || format!("\"{text}\" is {health}"));
+        let is_healthy = is_calm && view.snapshot.problems.iter().all(|problem| problem.severity < Severity::Warning);
+        exam.expect(Claim::Header, (severity < Some(Severity::Warning)) == is_healthy, || format!("\"{text}\" is {health}"));
     }
 
     if view.only.is_none() && view.snapshot.nodes.len() > 1 {

@@ -53,7 +53,7 @@ fn dropping(exam: &mut Examination<'_>, index: u32, other: u32) {
     let (shown, real) = match (exam.view.only, trouble(exam, index, other)) {
         (Some(_), _) => {
             let problem = exam.view.snapshot.problems.iter().find(|problem| problem.kind == kind);
-            let times = problem.map(|problem| problem.text.split_once("dropping: ").unwrap().1.split(' ').next().unwrap());
+            let times = problem.map(|problem| problem.text.split_once(" times").unwrap().0.rsplit(' ').next().unwrap());
             (times.map(|times| times.parse().unwrap()), own.len())
         }
         (None, Some(LinkTrouble::Dropping(times))) => (Some(times as usize), own.len().max(losses(truth, other, index).len())),

@@ -97,6 +97,13 @@ pub(super) enum Claim {
     ListedReorg,
     Repeats,
     ProblemCause,
+    /// No problem on the dashboard outlasts its cause for long.
+    ProblemEnds,
+    /// A fault in force is no problem on its cluster's dashboard.
+    AskedFor,
+    CrashLoop,
+    ShortEvent,
+    Sanction,
     FaultShown,
     Waiting,
     TrafficTotals,
@@ -127,7 +134,7 @@ impl Claim {
     /// Those for whom it must come up.
     pub(super) const fn viewers(self) -> &'static [Viewer] {
         match self {
-            Self::StageFigure | Self::Curve => &[Viewer::Cluster],
+            Self::StageFigure | Self::Curve | Self::AskedFor => &[Viewer::Cluster],
             Self::Agreement => &[Viewer::Cluster, Viewer::Operator],
             Self::Fork | Self::Split | Self::Path | Self::Conversation => &[Viewer::Cluster],
             Self::SilentLink | Self::BanAsCause | Self::LinkCell => &[Viewer::Cluster, Viewer::Operator],
@@ -135,11 +142,11 @@ impl Claim {
             Self::OldValues => &[Viewer::Cluster, Viewer::Watcher, Viewer::Operator],
             Self::SplitOnce | Self::LossyNodeOnce => &[Viewer::Cluster, Viewer::Operator],
             Self::RestartOnce => &[Viewer::Cluster, Viewer::Node, Viewer::Operator],
-            Self::BytesSent => &[Viewer::Node],
+            Self::BytesSent | Self::CrashLoop => &[Viewer::Node],
             Self::UnknownValues => &[Viewer::Operator],
             Self::Header | Self::Condition => &[Viewer::Cluster, Viewer::Node, Viewer::Watcher, Viewer::Operator],
             Self::Restarts => &[Viewer::Watcher],
-            Self::ListedBan => &[Viewer::Cluster, Viewer::Node],
+            Self::ListedBan | Self::Sanction => &[Viewer::Cluster, Viewer::Node],
             Self::Downloaded => &[Viewer::Node],
             Self::FirstRate => &[Viewer::Watcher],
             Self::SteadySpeed | Self::NeverCaughtUp => &[Viewer::Cluster, Viewer::Node],
@@ -222,6 +229,7 @@ pub(super) fn check<'a>(view: &'a View, truth: &'a Truth<'a>, elapsed: Duration,
     conditions::check(exam);
     links::check(exam);
     incidents::check(exam);
+    problems::end_with_their_causes(exam);
     totals::block_interval(exam);
     // The rest of what an operator sees of each node is what the watcher of a single node sees.
     if view.viewer == Viewer::Operator {

@@ -2,6 +2,7 @@
 
 use super::super::situations::Situation;
 use super::super::truth::Fact;
+use super::super::views::Viewer;
 use super::{CATCHING_UP, Claim, Examination, NEWS, SAMPLE, Subject};
 use rumormill_node::proto::Failure;
 use rumormill_scenario::state::model::{self, Node, Peer, Problem, ProblemKind, SyncStatus};
@@ -15,6 +16,9 @@ pub(super) const CLOCK_CHECK: Duration = SAMPLE.saturating_mul(3);
 const STALLED_BLOCKS: u64 = 12;
 /// A missing miner is reported after this time without a block.
 const NO_BLOCK: Duration = Duration::from_secs(30);
+/// A node that kept crashing, or a link that kept dropping, has recovered once it has held for this long.
+const RECOVERY: Duration = Duration::from_secs(60);
+const CRASHES: &str = "process";
 
 pub(super) const fn blamed(problem: &Problem) -> Option<u32> {
     match problem.subject {
@@ -34,6 +38,71 @@ pub(super) fn causes_exist(exam: &mut Examination<'_>) {
             exam.expect(Claim::ProblemCause, has_cause, || format!("there is no cause for \"{}\"", problem.text));
         }
     }
+}
+
+pub(super) fn end_with_their_causes(exam: &mut Examination<'_>) {
+    for group in exam.view.assessment.problems() {
+        let problem = &group.problem;
+        if blamed(problem).is_none_or(|node| !exam.truth.scenario.is_adversary(exam.index(node))) {
+            exam.expect(Claim::ProblemEnds, has_recent_cause(exam, problem), || format!("{problem:?} has outlasted its cause"));
+        }
+    }
+
+    if exam.view.viewer == Viewer::Cluster && !exam.view.snapshot.faults.is_empty() {
+        let mut problems = exam.view.assessment.problems().iter();
+        let fault = problems.find(|group| matches!(group.problem.kind, ProblemKind::NodeDown | ProblemKind::NodePaused));
+        exam.expect(Claim::AskedFor, fault.is_none(), || format!("the preset has asked for {fault:?}"));
+    }
+}
+
+/// A new kind doesn't compile until it has a rule here.
+fn has_recent_cause(exam: &Examination<'_>, problem: &Problem) -> bool {
+    use ProblemKind::*;
+    let truth = exam.truth;
+    let shown = blamed(problem);
+    let node = shown.map_or(0, |node| exam.index(node));
+    let mut all = 0..truth.scenario.nodes;
+
+    match problem.kind {
+        Syncing | Warned(_) | PaymentReversed(_) | NodePaused | SyncPaused | ExpectationMissed(_) | Overload => false,
+        NodeDown => truth.node(node).is_none() || truth.holds(Fact::Paused(node)),
+        NoMiner | ChainStalled | TipsDisagree => cluster_has_cause(exam, problem) == Some(true),
+        Partition => was_disturbed(exam, NEWS),
+        LinkDropping(_) | SlowLinks => was_disturbed(exam, RECOVERY) || has_unanswered_ping(exam),
+        // It reports nothing new.
+        _ if truth.held_within(Fact::Paused(node), NEWS) => true,
+        Banned(ref id) => !id.parse().is_ok_and(|id| truth.peers(node).contains(&truth.index(&id))),
+        LowReputation | FullOutbox | PeerFlooding => {
+            all.any(|peer| truth.scenario.is_adversary(peer) || truth.scenario.situation.is_liar(peer))
+                || was_disturbed(exam, CATCHING_UP)
+        }
+        SyncStalled => truth.held_within(Fact::KnowsBetterChain(node), NEWS) || was_disturbed(exam, CATCHING_UP),
+        CannotFollow | ClockDiffers => {
+            let mut facts = all.flat_map(|peer| [Fact::ClocksDiffer, Fact::FromTheFuture, Fact::Rival].map(|it| it(node, peer)));
+            facts.any(|fact| truth.held_within(fact, CATCHING_UP)) || was_disturbed(exam, NEWS)
+        }
+        Lagging | NoPeers | Unstored | Failure(_) | PeerNotFollowed | UnprovenHeight | PeerSilent => {
+            node_has_cause(exam, problem, shown.unwrap()) != Some(false)
+        }
+    }
+}
+
+/// Whether any link has been down or impaired within some time.
+fn was_disturbed(exam: &Examination<'_>, time: Duration) -> bool {
+    let truth = exam.truth;
+    let mut contacts = truth.tapes.iter().flat_map(|tape| &tape.diary.contacts);
+    contacts.any(|contact| contact.at >= truth.ago(time))
+        || truth.scenario.edges.iter().any(|(one, other)| !truth.has_held_for(Fact::InTouch(*one, *other), time))
+}
+
+fn has_unanswered_ping(exam: &Examination<'_>) -> bool {
+    let mut pings = exam.truth.tapes.iter().flat_map(|tape| tape.run.wires.values()).filter_map(|wire| wire.ping);
+    pings.any(|(_, sent)| sent < exam.truth.ago(SAMPLE))
+}
+
+pub(super) fn keeps_crashing(exam: &Examination<'_>, node: u32) -> bool {
+    let tape = exam.truth.tape(node);
+    tape.diary.kills.len() >= 3 && tape.starts.last() >= Some(&exam.truth.ago(RECOVERY))
 }
 
 /// `None` if other claims cover the problem, or it is dated and says nothing about the present.
@@ -63,6 +132,7 @@ fn node_has_cause(exam: &Examination<'_>, problem: &Problem, shown: u32) -> Opti
         _ if truth.holds(Fact::Paused(index)) || !is_current => return None,
         (ProblemKind::NoPeers, _) => truth.holds(Fact::Alone(index)),
         (ProblemKind::Lagging, _) => truth.holds(Fact::KnowsBetterChain(index)) || (0..truth.scenario.nodes).any(is_higher),
+        (ProblemKind::Failure(part), _) if part == CRASHES => keeps_crashing(exam, index),
         (ProblemKind::Failure(part), _) if part == Failure::SYNC => truth.scenario.situation == Situation::PrunedSource,
         (ProblemKind::Failure(part), _) if part == Failure::CLOCK => truth.held_within(Fact::ChainIsAhead(index), CLOCK_CHECK),
         (ProblemKind::Failure(_) | ProblemKind::Unstored, _) => truth.held_within(Fact::DiskFull(index), STORE_RETRY),
@@ -103,6 +173,12 @@ pub(super) fn faults_are_shown(exam: &mut Examination<'_>, Subject { index, show
     if truth.has_held_for(Fact::Alone(index), NEWS) && uptime >= NEWS {
         let is_shown = exam.has_problem(&ProblemKind::NoPeers, shown);
         exam.expect(Claim::FaultShown, is_shown, || format!("n{index} has no peers, and no problem"));
+    }
+
+    let crashes = tape.diary.kills.iter().filter(|at| **at > truth.ago(RECOVERY)).count();
+    if crashes >= 3 && tape.diary.stops.is_empty() && exam.view.viewer == Viewer::Node {
+        let is_shown = exam.has_problem(&ProblemKind::Failure(CRASHES.to_owned()), shown);
+        exam.expect(Claim::CrashLoop, is_shown, || format!("n{index} has crashed {crashes} times, and has no problem"));
     }
 
     let has_new_block = tape.tips_since(truth.ago(SAMPLE)).count() > 1;

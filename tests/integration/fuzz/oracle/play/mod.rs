@@ -1,7 +1,7 @@
 //! Plays with the default cluster as a user does, with nothing but the screen.
 
 mod claims;
-mod table;
+pub(super) mod table;
 
 use rand::rngs::ChaCha8Rng;
 use rand::{RngExt, SeedableRng};
@@ -35,7 +35,7 @@ impl Table<'_> {
     }
 
     /// Right-clicks on n3, chooses an entry, and accepts the defaults of any dialog.
-    fn choose(&mut self, entry: &str) {
+    pub(super) fn choose(&mut self, entry: &str) {
         let (column, row) = self.find("n3   ");
         self.respond(&Gesture::RightClick { column, row });
         self.click(entry).or_else(|| self.click("Enter applies")).unwrap().unwrap();

@@ -38,7 +38,7 @@ impl RunListener for Audience {
     }
 }
 
-pub(super) struct Table<'a> {
+pub(crate) struct Table<'a> {
     pub truth: &'a RefCell<SimulationBackend>,
     pub app: App,
     pub shown: RunSnapshot,
@@ -48,7 +48,7 @@ pub(super) struct Table<'a> {
 }
 
 /// Plays on a screen of this size, once the nodes have a few blocks.
-pub(super) fn play(seed: u64, (columns, rows): (u16, u16), game: impl FnOnce(&mut Table<'_>)) {
+pub(crate) fn play(seed: u64, (columns, rows): (u16, u16), game: impl FnOnce(&mut Table<'_>)) {
     // The blocks come as often, for a twentieth of the hashing.
     let changes = ["nodes.mining.tries_per_second = 100".to_owned()];
     let preset = Preset::find_with("ring-8", &changes).unwrap().with_seed(seed).unwrap();
@@ -82,7 +82,7 @@ pub(super) fn play(seed: u64, (columns, rows): (u16, u16), game: impl FnOnce(&mu
 
 impl Table<'_> {
     /// Lets time pass, and gives the dashboard one snapshot.
-    pub(super) fn pass(&mut self, time: Duration) {
+    pub(crate) fn pass(&mut self, time: Duration) {
         let until = self.truth.borrow().elapsed() + time;
         self.runner.skip_to(until);
         while self.runner.is_skipping() {

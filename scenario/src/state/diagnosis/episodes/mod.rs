@@ -4,24 +4,27 @@
 //!
 //! | Episode | Its parts |
 //! |---|---|
+//! | Nodes drop or ban a peer for an offense | Its penalties, and the drops and returns of those links |
+//! | The user or the preset acts | The nodes that end or start at once, and their links |
 //! | A node ends, starts, or both within [`RESTART`] | The links that it loses meanwhile, and the first return of each |
 //! | The network splits | The bans and the drops between its sides |
-//! | The split ends | The links that return, the bans that end, and the reorgs that follow |
-//! | A machine's network is bad | The drops and returns of its links, its penalties and its reorgs |
+//! | The split ends | The links that return, and the bans that end |
+//! | The links of one node are bad | Their drops and returns, its penalties and its reorgs |
 //! | A peer that isn't observed shuts down and is back within [`RESTART`] | Those two |
+
+mod sanctions;
+
+pub(crate) use sanctions::{Measure, Sanction};
 
 use super::history::{Cause, History, Period, RELAPSE};
 use super::split::Sides;
 use crate::state::limits::{RESTART_GAP, SAME_LOSS, SAME_MOMENT};
-use crate::state::model::Severity;
-use crate::state::records::{Happening, Incident};
+use crate::state::records::{Happening, Incident, Reason};
 use crate::state::topics::journal::{Comeback, ends_run};
 use crate::state::topics::names::Names;
-use crate::state::topics::peers::SHUT_DOWN;
-use crate::values::format::{self, plural};
 use rumormill_node::chain::NodeId;
 use rumormill_node::proto::Time;
-use std::collections::BTreeSet;
+use rumormill_node::shared_sort::SharedSort;
 use std::time::Duration;
 
 /// After a longer absence, the end and the start are two events.
@@ -38,10 +41,29 @@ pub(crate) struct Report {
     pub comeback: Comeback,
 }
 
+/// What the user or the preset has done to a cluster, or the end of that.
+#[derive(Clone)]
+pub(crate) struct Action {
+    pub at: Time,
+    /// The node whose links come or go as a result, if there is only one.
+    pub node: Option<u32>,
+    pub sentence: String,
+}
+
+/// What no single report says.
+pub(crate) enum Story {
+    Action(Action),
+    Sanction(Sanction),
+    Began(Cause),
+    /// A watcher has found it, and doesn't know since when it has lasted.
+    Found(Cause),
+    Ended(Cause),
+}
+
 /// What stands for an episode in the list of events.
 pub(crate) enum Lead {
     Report(Report),
-    Summary { at: Time, severity: Severity, nodes: BTreeSet<u32>, text: String },
+    Story(Time, Story),
 }
 
 pub(crate) struct Episode {
@@ -51,15 +73,16 @@ pub(crate) struct Episode {
 }
 
 impl Lead {
-    pub(crate) const fn time(&self) -> Time {
+    const fn time(&self) -> Time {
         match self {
             Self::Report(report) => report.incident.at,
-            Self::Summary { at, .. } => *at,
+            Self::Story(at, _) => *at,
         }
     }
 }
 
 /// A report that no episode has taken yet.
+#[derive(Clone)]
 struct Loose {
     report: Report,
     /// The index of the peer that it is about, if the reports of that one are known too.
@@ -107,59 +130,97 @@ struct Outage {
     start: Option<Report>,
 }
 
-struct Grouping<'a> {
-    names: &'a Names,
+struct Grouping {
     /// Oldest first.
     loose: Vec<Loose>,
     episodes: Vec<Episode>,
 }
 
-/// Puts each report into one episode. `reports` are given oldest first. Without `history`, they are those of one node as it sees them.
-pub(crate) fn episodes(reports: Vec<Report>, names: &Names, history: Option<&History>) -> Vec<Episode> {
+/// Puts each report into one episode. Returns them oldest first. Without `history`, the reports are those of one node as it sees them.
+pub(crate) fn episodes(mut reports: Vec<Report>, actions: &[Action], names: &Names, history: Option<&History>) -> Vec<Episode> {
+    reports.shared_sort_by_key(|report| report.incident.at);
     let mut loose = Vec::with_capacity(reports.len());
     for report in reports {
         let peer = report.incident.what.peer().filter(|_| history.is_some());
         let other = peer.and_then(|peer| names.index_of(&peer.id));
         loose.push(Loose { report, other });
     }
-    let mut grouping = Grouping { names, loose, episodes: Vec::new() };
+    let mut grouping = Grouping { loose, episodes: Vec::new() };
+
+    grouping.sanctions();
+    // The latest action that fits a report is its cause.
+    for action in actions.iter().rev() {
+        grouping.action(action);
+    }
+    grouping.episodes.reverse();
 
     // The latest first, because a link comes up for the later of its two nodes.
     let unreachable = history.map_or(&[][..], |history| &history.unreachable);
     for outage in grouping.take_outages().into_iter().rev() {
         grouping.outage(outage, unreachable);
     }
-    let periods = history.map_or(&[][..], |history| &history.periods);
-    for period in periods {
-        if let Cause::Split(sides, sentence) = &period.cause {
-            grouping.split(period, sides, sentence);
-        }
-    }
-    for period in periods {
-        if let Cause::BadNetwork(node) = period.cause {
-            grouping.bad_network(period, node);
+    for period in history.iter().flat_map(|history| &history.periods) {
+        match &period.cause {
+            Cause::Split(sides) | Cause::Partition(sides) => grouping.split(period, sides),
+            Cause::BadLinks(node) => grouping.bad_links(period, *node),
+            _ => grouping.period(period, None, [Vec::new(), Vec::new()]),
         }
     }
     grouping.restarts_of_peers();
 
     let mut episodes = grouping.episodes;
     episodes.extend(grouping.loose.into_iter().map(|loose| Episode { lead: Lead::Report(loose.report), parts: Vec::new() }));
+    episodes.shared_sort_by_key(|episode| episode.lead.time());
     episodes
+}
+
+const fn ends_or_starts_run(what: &Happening) -> bool {
+    ends_run(what) || matches!(what, Happening::Started)
+}
+
+const fn ends_link(what: &Happening) -> bool {
+    matches!(what, Happening::Left { .. } | Happening::Banned { .. })
 }
 
 fn is_within(time: Time, from: Time, length: Duration) -> bool {
     from <= time + SAME_MOMENT && time <= from + length
 }
 
-impl Grouping<'_> {
+impl Grouping {
     fn take(&mut self, is_part: &mut dyn FnMut(&Loose) -> bool) -> Vec<Report> {
         self.loose.extract_if(.., |loose| is_part(loose)).map(|loose| loose.report).collect()
+    }
+
+    fn tell(&mut self, at: Time, story: Story, parts: Vec<Report>) {
+        self.episodes.push(Episode { lead: Lead::Story(at, story), parts });
+    }
+
+    fn action(&mut self, action: &Action) {
+        let mut parts = self.take(&mut |loose| {
+            let is_at_once = match action.node {
+                Some(node) => loose.report.node == node && loose.at() < action.at + SAME_MOMENT,
+                None => loose.at() < action.at + RESTART_GAP,
+            };
+            is_at_once && action.at <= loose.at() && ends_or_starts_run(loose.what())
+        });
+
+        let nodes: Vec<u32> = parts.iter().map(|part| part.node).chain(action.node).collect();
+        parts.extend(self.take(&mut |loose| {
+            let is_effect = match loose.what() {
+                Happening::Joined { .. } | Happening::Unbanned { .. } => (action.at..action.at + REJOINING).contains(&loose.at()),
+                Happening::Left { .. } => (action.at..action.at + SAME_MOMENT).contains(&loose.at()),
+                Happening::Downloaded { .. } => is_within(loose.at(), action.at, SAME_LOSS),
+                _ => false,
+            };
+            is_effect && nodes.iter().any(|node| loose.involves(*node))
+        }));
+        self.tell(action.at, Story::Action(action.clone()), parts);
     }
 
     /// Oldest first.
     fn take_outages(&mut self) -> Vec<Outage> {
         let mut outages: Vec<Outage> = Vec::new();
-        for report in self.take(&mut |loose| ends_run(loose.what()) || *loose.what() == Happening::Started) {
+        for report in self.take(&mut |loose| ends_or_starts_run(loose.what())) {
             let node = report.node;
             let lasting = outages.iter().rposition(|outage| outage.node == node).filter(|last| outages[*last].start.is_none());
             let position = lasting.unwrap_or_else(|| {
@@ -205,10 +266,6 @@ impl Grouping<'_> {
             (Some(start), Some(away)) if away <= RESTART && start.comeback != Comeback::NewIdentity => {
                 lead.comeback = Comeback::After(away);
                 parts.extend(returns);
-                // A cluster restarts a node by killing it.
-                if away < RESTART_GAP && matches!(lead.incident.what, Happening::Down { .. }) {
-                    lead.incident.what = Happening::Stopped;
-                }
             }
             (Some(start), _) => self.episodes.push(Episode { lead: Lead::Report(start), parts: returns }),
             (None, _) if unreachable.contains(&node) => {
@@ -241,71 +298,52 @@ impl Grouping<'_> {
         })
     }
 
-    fn split(&mut self, period: &Period, sides: &Sides, sentence: &str) {
-        let bans = self.lasting_bans(period, sides);
-        // A watcher may find a split that bans have made long before.
-        let began = bans.iter().map(|(at, _)| *at).filter(|at| *at <= period.began).max().unwrap_or(period.began);
-        let nodes: BTreeSet<u32> = sides.nodes().collect();
+    /// Tells the beginning and the end of a period, each with its parts. `reported` is when it began, if the reports show that.
+    fn period(&mut self, period: &Period, reported: Option<Time>, [during, after]: [Vec<Report>; 2]) {
+        let cause = period.cause.clone();
+        if let Cause::Partition(_) = cause {
+            self.add_to_action(period.began, during);
+            self.add_to_action(period.ended.unwrap_or(period.began), after);
+            return;
+        }
 
+        match reported {
+            None if period.was_underway => self.tell(period.began, Story::Found(cause.clone()), during),
+            _ => self.tell(reported.unwrap_or(period.began), Story::Began(cause.clone()), during),
+        }
         if let Some(ended) = period.ended {
-            let parts = self.take(&mut |loose| match loose.what() {
-                Happening::Joined { .. } => loose.crosses(sides) && is_within(loose.at(), ended, REJOINING),
-                Happening::Unbanned { .. } => loose.at() >= began && bans.iter().any(|(_, link)| loose.link() == Some(*link)),
-                Happening::Reorg { .. } => is_within(loose.at(), ended, REJOINING),
-                _ => false,
-            });
-            let text = format!("the split ended after {}{}", format::duration(ended.since(began)), self.dropped_blocks(&parts));
-            let lead = Lead::Summary { at: ended, severity: Severity::Notice, nodes: nodes.clone(), text };
-            self.episodes.push(Episode { lead, parts });
+            self.tell(ended, Story::Ended(cause), after);
         }
+    }
 
-        let parts = self.take(&mut |loose| {
-            let is_in_time = period.ended.is_none_or(|ended| loose.at() <= ended + SAME_MOMENT);
-            let has_begun = match loose.what() {
-                Happening::Banned { .. } => loose.link().is_some_and(|link| bans.contains(&(loose.at(), link))),
-                // The links go one by one, and the last one makes the split.
-                Happening::Left { .. } => began <= loose.at() + REJOINING,
-                _ => began <= loose.at(),
-            };
-            loose.crosses(sides) && has_begun && is_in_time
+    /// Gives more parts to the last action before a time.
+    fn add_to_action(&mut self, time: Time, parts: Vec<Report>) {
+        let action = self.episodes.iter_mut().rfind(|it| matches!(it.lead, Lead::Story(at, Story::Action(_)) if at <= time));
+        if let Some(action) = action {
+            action.parts.extend(parts);
+        }
+    }
+
+    fn split(&mut self, period: &Period, sides: &Sides) {
+        // The links go one by one, and the last one makes the split. That may be long before a watcher finds it.
+        let last = self.loose.iter().rfind(|loose| loose.crosses(sides) && loose.at() <= period.began);
+        let reported = last.filter(|loose| ends_link(loose.what())).map(Loose::at);
+        let began = reported.unwrap_or(period.began);
+
+        let after = self.take(&mut |loose| {
+            let is_return = matches!(loose.what(), Happening::Joined { .. } | Happening::Unbanned { .. });
+            let is_in_time = period.ended.is_some_and(|ended| began <= loose.at() && loose.at() <= ended + REJOINING);
+            is_return && is_in_time && loose.crosses(sides)
         });
-        let lead = Lead::Summary { at: began, severity: Severity::Warning, nodes, text: sentence.to_owned() };
-        self.episodes.push(Episode { lead, parts });
+        let during = self.take(&mut |loose| {
+            let has_begun = began <= loose.at() || ends_link(loose.what()) && began <= loose.at() + REJOINING;
+            loose.crosses(sides) && has_begun && period.ended.is_none_or(|ended| loose.at() <= ended + SAME_MOMENT)
+        });
+        self.period(period, reported, [during, after]);
     }
 
-    /// The bans between the sides that were in force during a split, each with its time.
-    fn lasting_bans(&self, period: &Period, sides: &Sides) -> Vec<(Time, Link)> {
-        let mut bans = Vec::new();
-        for loose in self.loose.iter().filter(|loose| loose.crosses(sides)) {
-            let Some(link) = loose.link() else { continue };
-            match loose.what() {
-                Happening::Banned { .. } if period.ended.is_none_or(|ended| loose.at() <= ended) => bans.push((loose.at(), link)),
-                Happening::Unbanned { .. } if loose.at() < period.began => bans.retain(|(_, banned)| *banned != link),
-                _ => {}
-            }
-        }
-        bans
-    }
-
-    /// `, and carol dropped 36 blocks`
-    fn dropped_blocks(&self, parts: &[Report]) -> String {
-        let mut nodes = BTreeSet::new();
-        let mut depths = BTreeSet::new();
-        for report in parts {
-            if let Happening::Reorg { depth } = report.incident.what {
-                nodes.insert(report.node);
-                depths.insert(depth);
-            }
-        }
-
-        let (Some(first), Some(deepest)) = (nodes.first(), depths.last()) else { return String::new() };
-        let who = if nodes.len() == 1 { self.names.node(*first).into_owned() } else { format!("{} nodes", nodes.len()) };
-        let up_to = if depths.len() > 1 { "up to " } else { "" };
-        format!(", and {who} dropped {up_to}{}", plural(*deepest, "block", "blocks"))
-    }
-
-    fn bad_network(&mut self, period: &Period, node: u32) {
-        // The drops can begin long before a watcher does, or before enough pongs are late.
+    fn bad_links(&mut self, period: &Period, node: u32) {
+        // The drops can begin long before there are enough of them, or before a watcher does.
         let mut began = period.began;
         for loose in self.loose.iter().rev().filter(|loose| loose.involves(node)) {
             if matches!(loose.what(), Happening::Left { .. }) && began <= loose.at() + RELAPSE {
@@ -313,24 +351,14 @@ impl Grouping<'_> {
             }
         }
 
-        let parts = self.take(&mut |loose| {
+        let during = self.take(&mut |loose| {
             use Happening::{Joined, Left, Penalized, Reorg, Silent};
             let is_effect = matches!(loose.what(), Left { .. } | Joined { .. } | Penalized { .. } | Reorg { .. } | Silent { .. });
             let is_meanwhile =
                 began <= loose.at() + SAME_MOMENT && period.ended.is_none_or(|ended| loose.at() <= ended + SAME_LOSS);
             is_effect && loose.involves(node) && is_meanwhile
         });
-
-        let name = self.names.node(node);
-        let drops = parts.iter().filter(|part| matches!(part.incident.what, Happening::Left { .. })).count() as u64;
-        // Journals are bounded, and forget the first drops of many.
-        let drops = if drops > 0 { format!(", with at least {}", plural(drops, "drop", "drops")) } else { String::new() };
-        let text = match period.ended {
-            Some(ended) => format!("{name} had bad links for {}{drops}", format::duration(ended.since(began))),
-            None => format!("{name} has bad links{drops}"),
-        };
-        let lead = Lead::Summary { at: began, severity: Severity::Warning, nodes: BTreeSet::from([node]), text };
-        self.episodes.push(Episode { lead, parts });
+        self.period(period, (began < period.began).then_some(began), [during, Vec::new()]);
     }
 
     fn restarts_of_peers(&mut self) {
@@ -351,7 +379,7 @@ impl Grouping<'_> {
     /// If the report at a position is about a peer that has shut down, the position of its quick return.
     fn find_return(&self, position: usize) -> Option<usize> {
         let left = &self.loose[position];
-        if left.other.is_some() || left.what().reason() != Some(SHUT_DOWN) {
+        if left.other.is_some() || left.what().reason().map(Reason::of) != Some(Reason::Stopped) {
             return None;
         }
 

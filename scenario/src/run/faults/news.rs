@@ -1,0 +1,139 @@
+//! Says what a fault does in the words of the list of events. The log has its number and its exact values.
+
+use super::FaultScheduler;
+use super::in_force::{Effect, Ending, Entry};
+use crate::preset::Fault;
+use crate::state::RunEvent;
+use crate::values::format::{self, enumerate, plural};
+use crate::values::{LinkChange, Selection};
+use std::time::Duration;
+
+impl FaultScheduler {
+    /// `node` is the one whose links come or go as a result, if there is only one.
+    pub(super) fn announce(&mut self, node: Option<u32>, sentence: String) {
+        self.news.push(RunEvent::action(node, sentence));
+    }
+
+    pub(super) fn announce_beginning(&mut self, fault: &Fault, is_users: bool) {
+        let actor = if is_users { "You" } else { "The preset" };
+        self.announce(self.only_target(fault), format!("{actor} {}", self.deed(fault)));
+    }
+
+    fn deed(&self, fault: &Fault) -> String {
+        let names = &self.names;
+        match *fault {
+            Fault::Pause(ref nodes) => format!("paused {}", self.list(nodes)),
+            Fault::Kill(ref nodes) => format!("killed {}", self.list(nodes)),
+            Fault::Restart(ref nodes) => format!("restarted {}", self.list(nodes)),
+            Fault::Join(ref nodes) => format!("started {}", self.list(nodes)),
+            Fault::Leave(ref nodes) => format!("stopped {}", self.list(nodes)),
+            Fault::Remove(ref nodes) => format!("removed {}", self.list(nodes)),
+            Fault::DiskFull(ref nodes) => format!("filled the disk of {}", self.list(nodes)),
+            Fault::ClockSkew { ref nodes, millis } => {
+                let skew = format::duration(Duration::from_millis(millis.unsigned_abs()));
+                format!("set the clock of {} {skew} {}", self.list(nodes), if millis < 0 { "back" } else { "ahead" })
+            }
+            Fault::Partition { ref groups } if let [only] = &groups[..] => format!("cut off {}", self.list(only)),
+            Fault::Partition { .. } | Fault::RandomPartition { .. } => "split the network".to_owned(),
+            Fault::Link { ref from, ref to, ref change, .. } => link_change(change, &self.links(from, to)),
+            Fault::Add { node, .. } => format!("added {}", names.of(node)),
+            Fault::Connect { from, to } => format!("linked {} and {}", names.of(from), names.of(to)),
+            Fault::Unlink { from, to } => format!("unlinked {} and {}", names.of(from), names.of(to)),
+            Fault::HashPower { share, node } => format!("gave {} {} of the hash power", names.of(node), format::share(share)),
+            Fault::Mine { blocks, node } => format!("had {} mine {}", names.of(node), plural(blocks.into(), "block", "blocks")),
+            Fault::Pay { amount, from, to, .. } => {
+                format!("had {} pay {} to {}", names.of(from), format::coins(amount), names.of(to))
+            }
+            Fault::DoubleSpend { attacker, attempt } => {
+                format!("had {} try a double spend against {}", names.of(attacker), names.of(attempt.victim))
+            }
+        }
+    }
+
+    /// Call it once the network is as the remaining entries have it.
+    pub(super) fn announce_end(&mut self, at: Duration, entry: &Entry) {
+        let (node, sentence) = match entry.effect {
+            Effect::Fault { kind: Fault::Link { ref to, .. }, .. } if entry.ending == Ending::Reached => {
+                let time = format::duration(at.saturating_sub(entry.since).max(Duration::from_secs(1)));
+                (self.only(to), format!("{} caught up in {time}", self.list(to)))
+            }
+            Effect::Fault { ref kind, .. } => (self.only_target(kind), self.recovery(kind)),
+            Effect::Misconduct { node, .. } => (Some(node), format!("{} behaves again", self.names.of(node))),
+            Effect::DoubleSpend { attacker, .. } => (None, format!("{}'s attack is over", self.names.of(attacker))),
+            Effect::Mining(_) => (None, "You undid your change to mining".to_owned()),
+            Effect::Payments(_) => return self.announce_payments(),
+            // It takes the opposite edit, which is announced.
+            Effect::Link { .. } => return,
+        };
+        self.announce(node, sentence);
+    }
+
+    pub(super) fn announce_payments(&mut self) {
+        let verb = if self.sends_payments() { "started" } else { "stopped" };
+        self.announce(None, format!("You {verb} the automatic payments"));
+    }
+
+    fn recovery(&self, fault: &Fault) -> String {
+        match fault {
+            Fault::Join(nodes) => format!("{} left", self.list(nodes)),
+            Fault::Link { from, to, .. } => format!("The fault on {} ended", self.links(from, to)),
+            Fault::DiskFull(nodes) => format!("The disk of {} was freed", self.list(nodes)),
+            Fault::ClockSkew { nodes, .. } => format!("The clock of {} was reset", self.list(nodes)),
+            _ => match targets(fault) {
+                Some(nodes) if !self.are_back(nodes) => format!("One of the faults on {} ended", self.list(nodes)),
+                Some(nodes) if self.only(nodes).is_some() => format!("{} is back", self.list(nodes)),
+                Some(nodes) => format!("{} are back", self.list(nodes)),
+                None => "The split ended".to_owned(),
+            },
+        }
+    }
+
+    /// Whether no other fault keeps them away.
+    fn are_back(&self, nodes: &Selection) -> bool {
+        let mut others = self.in_force.iter().filter_map(|entry| targets(entry.fault().filter(|it| it.is_partition())?));
+        nodes.iter(self.count).all(|node| self.is_responsive(node)) && others.all(|other| other != nodes)
+    }
+
+    fn only_target(&self, fault: &Fault) -> Option<u32> {
+        match *fault {
+            Fault::Add { node, .. } | Fault::Connect { from: node, .. } | Fault::Unlink { from: node, .. } => Some(node),
+            _ => self.only(targets(fault)?),
+        }
+    }
+
+    fn only(&self, nodes: &Selection) -> Option<u32> {
+        let mut nodes = nodes.iter(self.count);
+        nodes.next().xor(nodes.next())
+    }
+
+    fn list(&self, nodes: &Selection) -> String {
+        let names: Vec<String> = nodes.iter(self.count).map(|node| self.names.of(node)).collect();
+        enumerate(&names, "nodes")
+    }
+
+    fn links(&self, from: &Selection, to: &Selection) -> String {
+        match (from, to) {
+            (Selection::All, Selection::All) => "all links".to_owned(),
+            (Selection::All, nodes) | (nodes, Selection::All) => format!("the links of {}", self.list(nodes)),
+            _ => format!("the way from {} to {}", self.list(from), self.list(to)),
+        }
+    }
+}
+
+/// The nodes that a fault takes away or brings in.
+fn targets(fault: &Fault) -> Option<&Selection> {
+    use Fault::{Join, Kill, Leave, Partition, Pause, Remove, Restart};
+    match fault {
+        Pause(nodes) | Kill(nodes) | Restart(nodes) | Join(nodes) | Leave(nodes) | Remove(nodes) => Some(nodes),
+        Partition { groups } if groups.len() == 1 => groups.first(),
+        _ => None,
+    }
+}
+
+fn link_change(change: &LinkChange, links: &str) -> String {
+    match change.cut {
+        Some(true) => format!("cut {links}"),
+        Some(false) => format!("restored {links}"),
+        None => format!("set {change} on {links}"),
+    }
+}

@@ -1,0 +1,243 @@
+//! What can be wrong in a snapshot, with the evidence for it. `sentences` puts it into words.
+
+use super::is_settled;
+use super::links::BadLink;
+use super::readiness::{is_harmless, needs_peers};
+use crate::state::model::{
+    AbsentPeer, Ban, ExpectationLine, FaultKind, Node, Obstacle, Payment, Peer, ProblemKind, RunKind, Severity, Snapshot, Subject,
+};
+use crate::state::records::Reason;
+use rumormill_node::proto::Failure;
+use std::time::Duration;
+
+/// Where a finding has a node and a peer, the node has observed it about that peer.
+#[derive(Clone)]
+pub(super) enum Finding<'a> {
+    Down(&'a Node),
+    /// The watcher has lost it, but its peers haven't.
+    Unreachable(&'a Node),
+    /// They don't answer the watcher.
+    Silent(Vec<&'a Node>),
+    Paused(&'a Node),
+    SameKey(&'a Node, &'a Node),
+    Failing(&'a Node, FailingPart<'a>),
+    /// Nodes of older versions report this instead of a failing part.
+    Unstored(&'a Node),
+    /// The nodes of a cluster share one clock, so they report the same error.
+    ClockBehindChain(Vec<&'a Node>, &'a str),
+    /// Its clock differs from those of these peers, which are most of its peers.
+    OddClock(&'a Node, Vec<&'a Peer>),
+
+    /// These nodes can't reach the largest part of the network.
+    Split(Vec<&'a Node>, Option<Barrier<'a>>),
+    NoPeers(&'a Node, Isolation<'a>),
+    BadLink(&'a BadLink<'a>),
+    /// This many, of one node or else all over the network.
+    BadLinks(Option<&'a Node>, usize),
+    /// With their median round trip.
+    SlowLinks(Duration),
+    Overload,
+
+    Fork(Dissent<'a>),
+    Syncing(&'a Node),
+    SyncPaused(&'a Node),
+    /// Since then.
+    SyncStalled(&'a Node, Duration),
+    Stuck(&'a Node, Obstacle),
+    Lagging(&'a Node),
+    /// Since then.
+    NoBlocks(Duration, Standstill),
+
+    Banned(Vec<(&'a Node, &'a Ban)>),
+    Penalized(&'a Node, &'a Peer, Loss<'a>),
+    FullOutbox(&'a Node, &'a Peer),
+    /// Since then.
+    PeerSilent(&'a Node, &'a Peer, Duration),
+    Flooding(&'a Node, &'a Peer),
+    RefusedChain(&'a Node, &'a Peer, Obstacle),
+    ClockDiffers(&'a Node, &'a Peer),
+    UnprovenHeight(&'a Node, &'a Peer),
+
+    /// With its position among the expectations.
+    Missed(usize, &'a ExpectationLine),
+    /// With the number of further ones that aren't listed.
+    Reversed(&'a Payment, u64),
+    /// The nodes that have logged this text, and when.
+    Warned(Vec<(&'a Node, Duration)>, &'a str),
+}
+
+#[derive(Clone, Copy)]
+pub(super) struct FailingPart<'a> {
+    pub name: &'a str,
+    pub error: &'a str,
+}
+
+impl FailingPart<'_> {
+    pub(super) fn saves_data(self) -> bool {
+        matches!(self.name, Failure::STORE | Failure::ADDRESS_BOOK)
+    }
+}
+
+/// What is known to keep nodes apart.
+#[derive(Clone, Copy)]
+pub(super) enum Barrier<'a> {
+    Fault,
+    /// The one that ends first, and the node that has made it.
+    Ban(&'a Node, &'a Ban),
+}
+
+/// Why a node has no peers.
+#[derive(Clone, Copy)]
+pub(super) enum Isolation<'a> {
+    Barrier(Barrier<'a>),
+    SameKey,
+    NoAddress,
+    /// The last attempt or connection has ended for this reason.
+    Absent(&'a AbsentPeer, &'a str),
+    Unknown,
+}
+
+/// The nodes that have another block at a height than most do.
+#[derive(Clone)]
+pub(super) struct Dissent<'a> {
+    pub nodes: Vec<&'a Node>,
+    pub height: u64,
+    /// The block before differs too, so it is more than a race between two miners.
+    pub is_deep: bool,
+}
+
+/// Why the chain doesn't grow.
+#[derive(Clone, Copy)]
+pub(super) enum Standstill {
+    /// No node mines, and all peers are observed.
+    NoMiner,
+    /// The last blocks are this far ahead of the clock.
+    Clock(Duration),
+    /// The miners need this long for a block on average.
+    Difficulty(Duration),
+    Unknown,
+}
+
+/// The reputation that a peer has lost lately, with the reason and the time of its latest penalty.
+#[derive(Clone, Copy)]
+pub(super) struct Loss<'a> {
+    pub points: f64,
+    pub reason: &'a str,
+    pub at: Duration,
+}
+
+impl<'a> Finding<'a> {
+    /// The node that it is about or that has observed it, and that node's peer.
+    pub(super) fn parties(&self) -> (Option<&'a Node>, Option<&'a Peer>) {
+        use Finding::*;
+        match *self {
+            Down(node) | Unreachable(node) | Paused(node) | SameKey(_, node) | Failing(node, _) => (Some(node), None),
+            Unstored(node) | OddClock(node, _) | NoPeers(node, _) | Lagging(node) => (Some(node), None),
+            Syncing(node) | SyncPaused(node) | SyncStalled(node, _) | Stuck(node, _) => (Some(node), None),
+            Silent(ref nodes) | ClockBehindChain(ref nodes, _) => (Some(nodes[0]), None),
+            Banned(ref bans) => (Some(bans[0].0), None),
+            Warned(ref nodes, _) => (Some(nodes[0].0), None),
+            BadLinks(node, _) => (node, None),
+            BadLink(link) => (Some(link.node), link.silent_peer),
+            Penalized(node, peer, _) | FullOutbox(node, peer) | PeerSilent(node, peer, _) => (Some(node), Some(peer)),
+            Flooding(node, peer) | RefusedChain(node, peer, _) => (Some(node), Some(peer)),
+            ClockDiffers(node, peer) | UnprovenHeight(node, peer) => (Some(node), Some(peer)),
+            Split(..) | SlowLinks(_) | Overload | Fork(_) | NoBlocks(..) | Missed(..) | Reversed(..) => (None, None),
+        }
+    }
+
+    pub(super) fn subject(&self) -> Subject {
+        match (self, self.parties()) {
+            (Self::Reversed(payment, _), _) => Subject::Node(payment.node),
+            (_, (Some(node), Some(peer))) => Subject::Peer { node: node.index, connection: peer.connection },
+            (_, (Some(node), None)) => Subject::Node(node.index),
+            _ => Subject::Cluster,
+        }
+    }
+
+    /// The observed node at the other end, if it is about a link, a peer or a ban.
+    pub(super) fn other_node(&self, snapshot: &'a Snapshot) -> Option<&'a Node> {
+        match self {
+            Self::BadLink(link) => snapshot.node(link.other?),
+            Self::Banned(bans) => snapshot.nodes.iter().find(|node| node.id == bans[0].1.id),
+            _ => snapshot.node(self.parties().1?.node?),
+        }
+    }
+
+    pub(super) fn severity(&self, snapshot: &Snapshot) -> Severity {
+        use Finding::*;
+        match self {
+            Down(_) | Fork(Dissent { is_deep: true, .. }) => Severity::Critical,
+            Syncing(_) | Warned(..) | OddClock(..) => Severity::Notice,
+            // The node itself is healthy.
+            PeerSilent(..) | Flooding(..) | RefusedChain(..) | ClockDiffers(..) | UnprovenHeight(..) => Severity::Notice,
+            NoPeers(node, _) if !needs_peers(snapshot, node) => Severity::Notice,
+            Failing(_, part) if is_harmless(part.name) => Severity::Notice,
+            Banned(bans) if are_users(bans) => Severity::Notice,
+            Reversed(payment, _) if !payment.is_received && !payment.is_kept => Severity::Notice,
+            _ => Severity::Warning,
+        }
+    }
+
+    /// The nearest of the released kinds.
+    pub(super) fn kind(&self) -> ProblemKind {
+        match self {
+            Self::Down(_) | Self::Unreachable(_) | Self::Silent(_) => ProblemKind::NodeDown,
+            Self::Paused(_) => ProblemKind::NodePaused,
+            Self::Failing(_, part) => ProblemKind::Failure(part.name.to_owned()),
+            Self::Unstored(_) => ProblemKind::Unstored,
+            Self::ClockBehindChain(..) => ProblemKind::Failure(Failure::CLOCK.to_owned()),
+            Self::Split(..) => ProblemKind::Partition,
+            Self::NoPeers(..) | Self::SameKey(..) => ProblemKind::NoPeers,
+            Self::BadLink(link) if link.silent_peer.is_none() => ProblemKind::LinkDropping(link.peer),
+            Self::BadLink(_) | Self::PeerSilent(..) => ProblemKind::PeerSilent,
+            Self::BadLinks(..) | Self::SlowLinks(_) => ProblemKind::SlowLinks,
+            Self::Overload => ProblemKind::Overload,
+            Self::Fork(_) => ProblemKind::TipsDisagree,
+            Self::Syncing(_) => ProblemKind::Syncing,
+            Self::SyncPaused(_) => ProblemKind::SyncPaused,
+            Self::SyncStalled(..) => ProblemKind::SyncStalled,
+            Self::Stuck(..) => ProblemKind::CannotFollow,
+            Self::Lagging(_) => ProblemKind::Lagging,
+            Self::NoBlocks(_, Standstill::NoMiner) => ProblemKind::NoMiner,
+            Self::NoBlocks(..) => ProblemKind::ChainStalled,
+            Self::Banned(bans) => ProblemKind::Banned(bans[0].1.id.clone()),
+            Self::Penalized(..) => ProblemKind::LowReputation,
+            Self::FullOutbox(..) => ProblemKind::FullOutbox,
+            Self::Flooding(..) => ProblemKind::PeerFlooding,
+            Self::RefusedChain(..) => ProblemKind::PeerNotFollowed,
+            Self::ClockDiffers(..) | Self::OddClock(..) => ProblemKind::ClockDiffers,
+            Self::UnprovenHeight(..) => ProblemKind::UnprovenHeight,
+            Self::Missed(position, _) => ProblemKind::ExpectationMissed(*position),
+            Self::Reversed(payment, _) => ProblemKind::PaymentReversed(payment.id),
+            Self::Warned(_, text) => ProblemKind::Warned((*text).to_owned()),
+        }
+    }
+
+    /// Scripts look only now and then, so they are also told of downloads and of the recent past.
+    pub(super) fn is_wrong_now(&self, snapshot: &Snapshot) -> bool {
+        match self {
+            Self::Syncing(_) | Self::Reversed(..) | Self::Warned(..) => false,
+            Self::Penalized(_, peer, loss) => peer.reputation < 0.0 && !is_settled(snapshot, loss.at),
+            _ => true,
+        }
+    }
+
+    /// Whether the user has asked for it, with a command or a preset.
+    pub(super) fn is_intended(&self, snapshot: &'a Snapshot) -> bool {
+        let is_experiment = snapshot.kind == RunKind::Experiment;
+        match self {
+            Self::Down(node) if is_experiment && node.reason.as_deref().map(Reason::of) == Some(Reason::Stopped) => true,
+            Self::Down(node) => snapshot.active_fault(FaultKind::Kill, node.index).is_some(),
+            Self::Paused(_) | Self::SyncPaused(_) => true,
+            Self::Split(_, Some(Barrier::Fault)) | Self::NoPeers(_, Isolation::Barrier(Barrier::Fault)) => true,
+            Self::NoBlocks(_, Standstill::NoMiner) => is_experiment && !snapshot.is_driven_by_protocol(),
+            Self::Banned(bans) if are_users(bans) => true,
+            _ => self.other_node(snapshot).is_some_and(|other| other.adversary.is_some()),
+        }
+    }
+}
+
+fn are_users(bans: &[(&Node, &Ban)]) -> bool {
+    bans.iter().all(|(_, ban)| ban.is_by_user)
+}

@@ -1,0 +1,78 @@
+//! Recognizes the reasons that journals, histories and recordings store only as text. No other code looks into those texts.
+
+use rumormill_node::proto::{DialError, DisconnectReason, Misbehavior};
+use rumormill_node::wire::GoodbyeReason;
+use std::sync::LazyLock;
+
+/// Each with the words that follow "for".
+const OFFENSES: [(Misbehavior, &str); 14] = [
+    (Misbehavior::NotFound, "false announcements"),
+    (Misbehavior::LateAnswer, "answering late"),
+    (Misbehavior::NoAnswer, "not answering"),
+    (Misbehavior::Spam, "spamming"),
+    (Misbehavior::InvalidRecord, "a forged address"),
+    (Misbehavior::InvalidTransaction, "invalid payments"),
+    (Misbehavior::MalformedFrame, "a malformed message"),
+    (Misbehavior::UnexpectedMessage, "an unexpected message"),
+    (Misbehavior::UnknownMessages, "unknown messages"),
+    (Misbehavior::UnconnectedHeaders, "unconnected headers"),
+    (Misbehavior::LowWork, "worthless headers"),
+    (Misbehavior::InvalidHeader, "an invalid header"),
+    (Misbehavior::InvalidBlock, "an invalid block"),
+    (Misbehavior::InvalidState, "an invalid snapshot"),
+];
+
+static KNOWN: LazyLock<Vec<(String, Reason)>> = LazyLock::new(|| {
+    let mut known = vec![
+        (Reason::STOPPED.to_owned(), Reason::Stopped),
+        (Reason::SHUT_DOWN.to_owned(), Reason::Stopped),
+        (DialError::Refused.to_string(), Reason::NoAnswer),
+        (DialError::TimedOut.to_string(), Reason::NoAnswer),
+        (DisconnectReason::Goodbye(GoodbyeReason::Reputation).to_string(), Reason::Rejected),
+        (DisconnectReason::Goodbye(GoodbyeReason::Banned).to_string(), Reason::Rejected),
+    ];
+    for (misbehavior, words) in OFFENSES {
+        known.push((misbehavior.to_string(), Reason::Offense(words)));
+        known.push((DisconnectReason::LowReputation(misbehavior).to_string(), Reason::Offense(words)));
+    }
+    known
+});
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Reason {
+    /// A node or a peer has shut down in order.
+    Stopped,
+    /// Nobody has answered a dial or a ping.
+    NoAnswer,
+    /// The peer has broken a rule.
+    Offense(&'static str),
+    /// The peer says that this node has.
+    Rejected,
+    /// Another node runs with this one's key.
+    SameKey,
+    Other,
+}
+
+impl Reason {
+    /// Why a node is down after an orderly end, and why a peer has left after one.
+    pub(crate) const STOPPED: &str = "stopped";
+    pub(crate) const SHUT_DOWN: &str = "it shut down";
+
+    pub(crate) fn of(stored: &str) -> Self {
+        match KNOWN.iter().find(|(text, _)| text == stored) {
+            Some((_, reason)) => *reason,
+            None if stored.starts_with("no pong within") => Self::NoAnswer,
+            None if stored.starts_with("duplicate node key") => Self::SameKey,
+            None => Self::Other,
+        }
+    }
+
+    /// Ends a sentence about what a node did to its peer: ` for spamming`, or nothing.
+    pub(crate) fn clause(self) -> String {
+        match self {
+            Self::Offense(words) => format!(" for {words}"),
+            Self::NoAnswer => " for not answering".to_owned(),
+            _ => String::new(),
+        }
+    }
+}
