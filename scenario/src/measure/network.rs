@@ -83,6 +83,11 @@ impl Network {
         self.nodes.iter().filter(|node| node.is_running)
     }
 
+    /// For each node, whether it is honest and running.
+    pub(super) fn audience(&self) -> Vec<bool> {
+        (0..).zip(&self.nodes).map(|(index, node)| node.is_running && self.is_honest(index)).collect()
+    }
+
     /// Whether a node has a say in what the main chain is, and has to agree on it.
     fn is_follower(&self, node: u32) -> bool {
         self.is_honest(node) && !self.starved.contains(&node)

@@ -28,13 +28,20 @@ struct Trace {
     /// Hops to each node. Empty once all nodes have the item.
     hops: Vec<u8>,
     reached: u32,
-    /// The nodes that were running when a message was published. No more than these count for its coverage.
-    audience: u32,
+    /// For each node, whether it was running when a message was published, and still lacks it. Only these add to the coverage.
+    awaited: Vec<bool>,
     max_hops: u8,
     /// How many of [`PERCENTAGES`] it has reached.
     stages: usize,
     /// Arrivals of a block that may still get a competitor: times and regions.
     undecided: Option<Vec<(Duration, usize)>>,
+}
+
+impl Trace {
+    /// A node has the message. Returns whether that adds to its coverage.
+    fn cover(&mut self, node: u32) -> bool {
+        self.awaited.get_mut(node as usize).is_some_and(std::mem::take)
+    }
 }
 
 /// Propagation of all blocks, or of all transactions, through a network.
@@ -145,15 +152,16 @@ impl Propagation {
         true
     }
 
-    /// A node published a message, or started a rumor, while `running` honest nodes were running.
-    pub(super) fn on_published(&mut self, id: &[u8; 32], at: Time, node: u32, running: u32) {
+    /// A node published a message, or started a rumor. `audience` says of each node whether it is honest and running.
+    pub(super) fn on_published(&mut self, id: &[u8; 32], at: Time, node: u32, audience: Vec<bool>) {
+        let running = audience.iter().filter(|is_running| **is_running).count() as u32;
         if !self.on_created(id, at, node) {
             // Several nodes can start the same rumor.
             self.on_received(id, at, node, None, running);
         } else if let Some(trace) = self.traces.get_mut(&id_prefix(id)) {
-            trace.audience = running.max(1);
-            self.audience += u64::from(trace.audience);
-            self.covered += 1;
+            trace.awaited = audience;
+            self.audience += u64::from(running);
+            self.covered += u64::from(trace.cover(node));
         }
     }
 
@@ -173,12 +181,13 @@ impl Propagation {
         running: u32,
     ) -> Option<Duration> {
         let trace = self.traces.get_mut(&id_prefix(id))?;
+        self.covered += u64::from(trace.cover(node));
+
         let sender_hops = from.and_then(|from| trace.hops.get(from as usize)).copied().filter(|hops| *hops != NOT_REACHED);
         let hops = trace.hops.get_mut(node as usize).filter(|hops| **hops == NOT_REACHED)?;
         *hops = sender_hops.unwrap_or(0).saturating_add(1).min(NOT_REACHED - 1);
         trace.max_hops = trace.max_hops.max(*hops);
         trace.reached += 1;
-        self.covered += u64::from(trace.reached <= trace.audience);
         let elapsed = at.since(trace.created);
         let region = self.regions.get(node as usize).copied().unwrap_or(0);
         let is_decided = trace.undecided.as_mut().map(|undecided| undecided.push((elapsed, region))).is_none();
@@ -230,5 +239,30 @@ impl Propagation {
     /// The median number of hops to the most distant node.
     pub fn median_hops(&self) -> Option<u8> {
         lower_median(self.times[2].count, self.hops.iter().map(|(hops, count)| (*hops, *count)))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const RUMOR: [u8; 32] = [1; 32];
+
+    #[test]
+    fn restarted_node_does_not_stand_in_for_one_that_never_heard_a_rumor() {
+        let mut rumors = Propagation::new(vec![0; 3]);
+        rumors.on_published(&RUMOR, Time(0), 0, vec![true, true, false]);
+        rumors.on_received(&RUMOR, Time(1), 2, Some(0), 3);
+        rumors.on_received(&RUMOR, Time(2), 0, Some(2), 3);
+        assert_eq!(rumors.coverage(), Some(0.5));
+    }
+
+    #[test]
+    fn node_that_hears_a_rumor_after_its_restart_is_covered() {
+        let mut rumors = Propagation::new(vec![0; 3]);
+        rumors.on_published(&RUMOR, Time(0), 0, vec![true; 3]);
+        rumors.on_received(&RUMOR, Time(1), 1, Some(0), 2);
+        rumors.on_received(&RUMOR, Time(2), 2, Some(0), 3);
+        assert_eq!(rumors.coverage(), Some(1.0));
     }
 }

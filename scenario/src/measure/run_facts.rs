@@ -322,7 +322,9 @@ impl RunFacts {
                     self.transactions.on_created(&id.0, at, node);
                 }
             }
-            Event::Published { id, from: None, .. } if is_honest => self.published.on_published(&id.0, at, node, running),
+            Event::Published { id, from: None, .. } if is_honest => {
+                self.published.on_published(&id.0, at, node, self.network.audience())
+            }
             Event::Published { id, from: Some(connection), .. } if is_honest => {
                 let from = self.network.peer_of(node, *connection);
                 self.published.on_received(&id.0, at, node, from, running);
