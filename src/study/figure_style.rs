@@ -87,6 +87,7 @@ pub(super) fn title(column: &str) -> String {
     let item = items.into_iter().find(|(name, _)| *name == group).map(|(_, item)| item);
     match (item, part.trim_end_matches("_us")) {
         (Some(item), "count") => format!("{item}s"),
+        (Some(item), "arrived") if column == "transactions_arrived" => format!("{item}s relayed to 95% of the nodes"),
         (Some(item), "arrived") => format!("{item}s that reached 95% of the nodes"),
         (Some(item), "timed") => format!("{item}s with a measured time"),
         (Some(item), "all") => format!("{item} propagation, all nodes"),

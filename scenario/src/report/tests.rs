@@ -383,3 +383,10 @@ fn transfers_that_slow_links_delay_are_reported() {
     // It ends while the first transfers are on their way.
     assert_eq!(run(&slow.replace("2m", "8s")).2, [""; 0]);
 }
+
+#[test]
+fn text_says_that_it_counts_only_relayed_payments() {
+    let text = with_simulated(SMALL, |report| report.text());
+    let line = text.lines().find(|line| line.starts_with("transactions: ")).unwrap();
+    assert!(line.contains(" reached 95% of the nodes by relay, "), "{line}");
+}
