@@ -31,7 +31,7 @@ fn figures(runs: &[FullReport]) -> Vec<String> {
         lines.push(format!("The nodes sent an average of {} per run.", Figure::BytesSent.formatter()(sent)));
     }
     let own: Sample = runs.iter().filter_map(|run| Some(run.protocol?.bytes as f64)).collect();
-    if own.count > 0 {
+    if own.count > 0 && runs.iter().any(|run| run.has_own_protocol()) {
         lines.push(format!("The protocol accounts for {} of that.", Figure::BytesSent.formatter()(own.mean)));
     }
     lines

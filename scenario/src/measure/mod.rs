@@ -57,5 +57,5 @@ pub use statistics::{Sample, chance_in_pairs, may_be_chance, may_be_chance_in_pa
 pub use tallies::{RoundTrips, Tallies};
 pub use tip_status::TipStatus;
 pub use traffic::Traffic;
-pub(crate) use traffic::is_of_protocol;
+pub(crate) use traffic::{is_custom, is_of_protocol};
 pub use traversal::Traversal;

@@ -41,8 +41,12 @@ pub struct KindTotals {
 }
 
 /// Nodes count a protocol's messages under its name and their kind, with a space between them. No other kind has one.
+pub(crate) fn is_custom(kind: &str) -> bool {
+    kind.contains(' ')
+}
+
 pub(crate) fn is_of_protocol(kind: &str) -> bool {
-    kind.contains(' ') || PROTOCOL_KINDS.iter().any(|known| known.name() == kind)
+    is_custom(kind) || PROTOCOL_KINDS.iter().any(|known| known.name() == kind)
 }
 
 #[cfg(test)]

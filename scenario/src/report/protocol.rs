@@ -1,10 +1,13 @@
 //! What the custom protocols of a run cost and achieved, apart from the nodes' own pings, handshakes and blocks.
 
 use super::{Report, RunReport};
-use crate::measure::{RunFacts, is_of_protocol};
+use crate::measure::{RunFacts, is_custom, is_of_protocol};
 use crate::preset::Figure;
 use serde::{Deserialize, Serialize};
 use std::ops::Deref;
+
+/// The kinds of messages that the dashboard and a preset's `[traffic]` publish without any protocol.
+const SAMPLE_KINDS: [&str; 2] = ["test message", "traffic message"];
 
 /// All results of a run, as its files have them.
 #[derive(Clone, Debug, Default, PartialEq, Serialize)]
@@ -36,6 +39,14 @@ impl Report<'_> {
     /// The [results](Self::data) with those of the protocols.
     pub fn full_data(&self) -> FullReport {
         FullReport { run: self.data(), protocol: ProtocolFigures::of(self.facts) }
+    }
+}
+
+impl RunReport {
+    /// Whether a protocol of the user's has sent anything.
+    #[doc(hidden)]
+    pub fn has_own_protocol(&self) -> bool {
+        self.messages.iter().any(|totals| is_custom(&totals.kind) && !SAMPLE_KINDS.contains(&&*totals.kind))
     }
 }
 

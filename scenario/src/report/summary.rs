@@ -109,7 +109,9 @@ impl Report<'_> {
         if let Some((count @ 1.., size)) = figures.messages_sent.zip(figures.bytes_sent) {
             lines.push(format!("The nodes sent {} ({}).", plural(count, "message", "messages"), bytes(size)));
         }
-        if let Some(ProtocolFigures { messages: count @ 1.., bytes: size, .. }) = protocol {
+        if let Some(ProtocolFigures { messages: count @ 1.., bytes: size, .. }) = protocol
+            && data.has_own_protocol()
+        {
             lines.push(format!("The protocol accounts for {} of them ({}).", exact(count), bytes(size)));
         }
 

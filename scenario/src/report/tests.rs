@@ -390,3 +390,11 @@ fn text_says_that_it_counts_only_relayed_payments() {
     let line = text.lines().find(|line| line.starts_with("transactions: ")).unwrap();
     assert!(line.contains(" reached 95% of the nodes by relay, "), "{line}");
 }
+
+#[test]
+fn summary_names_no_protocol_if_the_user_ran_none() {
+    let preset = SMALL.replace("transactions_per_second", "messages_per_second");
+    let summary = with_simulated(&preset, |report| report.account(report.outcome.elapsed));
+    assert!(summary.contains("messages were published"), "{summary}");
+    assert!(!summary.contains("protocol"), "{summary}");
+}
