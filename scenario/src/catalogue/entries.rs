@@ -107,10 +107,14 @@ macro_rules! entries {
 
             DuplicatesPerDelivery: Ratio { needs_readings: true } = |run| ratio(run.traffic.duplicates, run.traffic.deliveries);
 
-            MessagesPerBlock: Ratio { needs_readings: true, label: "messages sent per block" } =
+            MessagesPerBlock: Ratio { needs_readings: true, label: "all messages, per block" } =
                 |run| ratio(run.traffic.messages, run.facts.chain_growth());
 
             BytesPerBlock: Bytes { needs_readings: true } = |run| ratio(run.traffic.bytes, run.facts.chain_growth());
+
+            /// The messages of all nodes that announce, request, carry or confirm a block, for each one that was found.
+            BlockMessages: Ratio { needs_readings: true, label: "messages to spread a block" } =
+                |run| ratio(run.facts.block_messages(), run.facts.blocks.created);
 
             // Adversaries
 

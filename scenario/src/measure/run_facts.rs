@@ -11,7 +11,7 @@ use super::protocol_values::ProtocolValues;
 use super::protocol_verdicts::ProtocolVerdicts;
 use super::series::{ChartPoint, Charts, Series, Spread};
 use super::tallies::{EventCounts, RoundTrips};
-use super::traffic::{KindTotals, Traffic};
+use super::traffic::{BLOCK_KINDS, KindTotals, Traffic};
 use super::transfers::Transfers;
 use super::traversal::Traversal;
 use super::{Departure, TipStatus};
@@ -172,6 +172,12 @@ impl RunFacts {
     /// The spread of the block whose time to all nodes is closest to the median; `None` if no block has reached all of them.
     pub fn median_spread(&self) -> Option<Spread> {
         self.series.typical_spread(self.blocks.time_to_all()?, self.start)
+    }
+
+    /// The messages about blocks that all nodes have sent.
+    pub(super) fn block_messages(&self) -> u64 {
+        let kinds = BLOCK_KINDS.iter().filter_map(|kind| self.messages.get(kind.name()));
+        kinds.map(|totals| totals.sent).fold(0, u64::saturating_add)
     }
 
     /// The traffic of all nodes, including that of the warm-up.

@@ -12,6 +12,23 @@ const PROTOCOL_KINDS: [MessageKind; 6] = [
     MessageKind::Prune,
 ];
 
+/// The messages that announce, request, carry or confirm blocks.
+pub(super) const BLOCK_KINDS: [MessageKind; 13] = [
+    MessageKind::GetHeaders,
+    MessageKind::GetHeadersUntil,
+    MessageKind::Headers,
+    MessageKind::GetBlock,
+    MessageKind::GetBlocks,
+    MessageKind::Block,
+    MessageKind::NewBlock,
+    MessageKind::GetCompactBlock,
+    MessageKind::CompactBlock,
+    MessageKind::GetBlockTransactions,
+    MessageKind::BlockTransactions,
+    MessageKind::ProofSubmission,
+    MessageKind::BlockAccepted,
+];
+
 /// Traffic sent by one or more nodes, and what they received: a message without new content is a duplicate, otherwise a delivery.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Traffic {

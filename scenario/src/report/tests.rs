@@ -398,3 +398,16 @@ fn summary_names_no_protocol_if_the_user_ran_none() {
     assert!(summary.contains("messages were published"), "{summary}");
     assert!(!summary.contains("protocol"), "{summary}");
 }
+
+#[test]
+fn messages_to_spread_a_block_leave_out_pings_and_payments() {
+    use crate::catalogue::Measure;
+    use crate::measure::Scope;
+
+    let tree = Preset::find("broadcast-25-tree").unwrap();
+    let run = Scenario::simulated(&tree).duration(Duration::from_secs(60)).run();
+    let per_link = Scope::new(run.facts()).real(Measure::BlockMessages).unwrap() / 24.0;
+
+    // A block is either pushed, or announced, requested and sent.
+    assert!((1.0..=3.0).contains(&per_link), "{per_link}");
+}

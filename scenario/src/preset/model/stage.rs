@@ -271,6 +271,7 @@ pub enum StageFigure {
     Faults,
     Power,
     Miners,
+    BlockMessages,
 }
 
 impl StagePanel {
@@ -339,6 +340,7 @@ impl StageFigure {
             Self::Deliveries => Number(Measure::Deliveries),
             Self::Duplicates => Number(Measure::Duplicates),
             Self::MessagesPerBlock => Number(Measure::MessagesPerBlock),
+            Self::BlockMessages => Number(Measure::BlockMessages),
             Self::NodeHeaders => Number(Measure::SelectedHeaders),
             Self::Faults => Number(Measure::Faults),
             Self::Power => Several("share of all, by miner", Unit::Share),
