@@ -102,7 +102,7 @@ macro_rules! entries {
             /// The blocks and payments that were new to their receiver.
             Deliveries: Count { label: "first copies received" } = |run| Some(run.traffic.deliveries);
 
-            /// The messages whose content the receiver knew already.
+            /// The copies and the announced payments that their receiver knew already.
             Duplicates: Count { needs_readings: true, label: "duplicates received" } = |run| Some(run.traffic.duplicates);
 
             DuplicatesPerDelivery: Ratio { needs_readings: true } = |run| ratio(run.traffic.duplicates, run.traffic.deliveries);

@@ -6,6 +6,7 @@ use crate::state::RenderContext;
 use ratatui::layout::Rect;
 use ratatui::style::Style;
 use rumormill_node::shared_sort::SharedSort;
+use rumormill_node::wire::MessageKind;
 use rumormill_scenario::state::model::MessageCount;
 use rumormill_scenario::values::format;
 use std::cmp::Reverse;
@@ -128,11 +129,17 @@ impl Columns {
     }
 }
 
-/// `12% duplicates, 3 lost`
+/// The blocks, payments and published messages that arrived again. Nodes also count each known id in an announcement, which is no copy.
+fn copies(duplicates: u64, messages: &[MessageCount]) -> u64 {
+    let announcements = messages.iter().find(|kind| kind.kind == MessageKind::Announce.name());
+    duplicates.saturating_sub(announcements.map_or(0, |kind| kind.duplicates))
+}
+
+/// `12 duplicates, 3 lost`
 fn draw_waste(ctx: &mut RenderContext<'_>, row: Rect) {
     let theme = ctx.theme;
     let totals = ctx.snapshot.totals;
-    let duplicates = format!("{}% duplicates", format::percent(totals.duplicates, totals.messages_in.max(1)));
+    let duplicates = format::plural(copies(totals.duplicates, &ctx.snapshot.messages), "duplicate", "duplicates");
 
     let mut writer = ctx.line(row);
     writer.skip(1).put(&duplicates, theme.label);
@@ -160,5 +167,12 @@ mod tests {
         }
         assert_eq!(bars(&kinds, 4)[3], Bar { name: "2 other kinds".to_owned(), messages: 3, bytes: 300 });
         assert_eq!(bars(&kinds, 1), []);
+    }
+
+    #[test]
+    fn announced_ids_are_not_duplicates() {
+        let ids = MessageCount { kind: "announce".to_owned(), count: 10, duplicates: 400, ..MessageCount::default() };
+        let payments = MessageCount { kind: "transaction".to_owned(), count: 50, duplicates: 7, ..MessageCount::default() };
+        assert_eq!(copies(407, &[ids, payments]), 7);
     }
 }

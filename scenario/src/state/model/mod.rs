@@ -514,7 +514,7 @@ pub struct Totals {
     pub combined_reorgs: u64,
     pub bytes_in: u64,
     pub messages_in: u64,
-    /// Received messages that contained nothing new.
+    /// Copies and announced payments that their receiver knew already. One message can contain many.
     pub duplicates: u64,
     /// Packets lost on links, which are sent again, and messages dropped from full outboxes, which are not.
     pub drops: u64,
