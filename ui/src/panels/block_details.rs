@@ -34,6 +34,7 @@ pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, block: &ChainBlock, 
     let children: Vec<_> =
         snapshot.chain.iter().filter(|child| position.is_some() && child.parent == position).map(label).collect();
     let place = match block.place {
+        _ if let Some(flaw) = ctx.ui.flaws.get(&block.hashes.0) => format!("invalid: {flaw}"),
         BlockPlace::Shared if snapshot.is_single() => "on the main chain".to_owned(),
         _ if block.is_secret => "secret: no honest node has seen it".to_owned(),
         BlockPlace::Shared => "on the main chain of all nodes that are this far".to_owned(),

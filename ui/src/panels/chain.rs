@@ -185,7 +185,7 @@ fn cells<'a>(blocks: &'a [ChainBlock]) -> impl Fn(&RenderContext<'_>, &'a ChainB
     move |ctx, block, columns| {
         let theme = ctx.theme;
         let (text, title, tips) = match block.place {
-            BlockPlace::Stale => (theme.label, theme.label, "stale".to_owned()),
+            BlockPlace::Stale => (theme.label, theme.label, ctx.ui.stale_or_invalid(block).to_owned()),
             _ => (theme.text, theme.title, names(ctx.snapshot, &block.tip_of, columns.saturating_sub(3))),
         };
         let (miner, color) = ctx.name(&block.miner);

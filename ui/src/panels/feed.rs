@@ -182,7 +182,7 @@ fn block_sentence(ctx: &RenderContext<'_>, relay: &Relay) -> Sentence {
     let miner = block.map(|block| &block.miner).or(relay.path.first().filter(|origin| ctx.is_own(origin)));
     words.extend(miner.into_iter().flat_map(|miner| [(" by ".to_owned(), theme.label), named(ctx, miner)]));
     let remark = block.filter(|block| block.size > 0).map(|block| match block.transactions {
-        _ if is_stale => ", stale".to_owned(),
+        _ if is_stale => format!(", {}", ctx.ui.stale_or_invalid(block)),
         0 => ", empty".to_owned(),
         count => format!(", {}", format::plural(count.into(), "payment", "payments")),
     });

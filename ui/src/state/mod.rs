@@ -42,12 +42,13 @@ use ratatui::layout::Rect;
 use ratatui::style::Style;
 use retarget::Retarget;
 use room::Room;
+use rumormill_node::chain::BlockId;
 use rumormill_node::small_map::SmallMap;
 use rumormill_scenario::preset::Stage;
 use rumormill_scenario::state::diagnosis::Assessment;
 use rumormill_scenario::state::model::{
-    Answer, FaultKind, HostCommand, HostStatus, MessageCount, Node, Past, Payment, Relay, RelayKind, RunKind, Sequence, Severity,
-    Snapshot, SyncDetails, Totals, Undoable,
+    Answer, ChainBlock, FaultKind, HostCommand, HostStatus, MessageCount, Node, Past, Payment, Relay, RelayKind, RunKind,
+    Sequence, Severity, Snapshot, SyncDetails, Totals, Undoable,
 };
 use rumormill_scenario::values::format;
 use spotlight::Spotlight;
@@ -66,6 +67,8 @@ pub(crate) struct UiState {
     pub snapshot: Arc<Snapshot>,
     /// The same with all counters since the start.
     latest: Arc<Snapshot>,
+    /// Why each invalid block is invalid.
+    pub flaws: Arc<SmallMap<BlockId, String>>,
     /// By the index of each node.
     pub sync_details: Arc<BTreeMap<u32, SyncDetails>>,
     /// One for each network.
@@ -175,6 +178,11 @@ impl Summary {
 }
 
 impl UiState {
+    /// The word for a block that is on no main chain.
+    pub(crate) fn stale_or_invalid(&self, block: &ChainBlock) -> &'static str {
+        if self.flaws.contains_key(&block.hashes.0) { "invalid" } else { "stale" }
+    }
+
     pub(crate) fn new(time_zone: TimeZone) -> Self {
         Self { time_zone, ..Self::default() }
     }

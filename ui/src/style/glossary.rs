@@ -52,6 +52,7 @@ const DETAILS: &[(&str, &str)] = &[
     ("bad links", "At least half of its links are silent or keep dropping"),
     ("no news", "It or this machine has been asleep, so its height may be old"),
     ("stale", "A block that no node follows, because another branch had more work"),
+    ("invalid", "A block that breaks a rule, so honest nodes refuse it"),
     ("BLOCK", "A new block, its path to the last node that got it, and the time taken"),
     ("TX", "A payment on its way to all nodes, where it waits for a block"),
     ("MSG", "A message of a custom protocol on its way to all nodes"),

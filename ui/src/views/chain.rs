@@ -153,7 +153,10 @@ impl View for Chain {
         Some(match block.place {
             BlockPlace::Shared => ("block".to_owned(), "block"),
             BlockPlace::Branch(number) => (format!("branch {}", ctx.theme.branch(number).0), "branch"),
-            BlockPlace::Stale => ("stale".to_owned(), "stale"),
+            BlockPlace::Stale => {
+                let word = ctx.ui.stale_or_invalid(block);
+                (word.to_owned(), word)
+            }
         })
     }
 

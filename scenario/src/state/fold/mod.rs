@@ -40,7 +40,7 @@ pub(crate) struct Fold {
     pub relays: Relays,
     pub sequence: SequenceFold,
     pub log: LogBuffer,
-    tree: BlockTree,
+    pub(super) tree: BlockTree,
     payments: RecentPayments,
     payment_count: PaymentCount,
     traffic_totals: TrafficTotals,

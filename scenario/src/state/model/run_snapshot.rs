@@ -1,6 +1,8 @@
 //! A snapshot with the facts that it can't gain.
 
 use super::{HostStatus, Past, Snapshot, SyncDetails};
+use rumormill_node::chain::BlockId;
+use rumormill_node::small_map::SmallMap;
 use std::collections::BTreeMap;
 use std::ops::Deref;
 use std::sync::Arc;
@@ -16,6 +18,9 @@ pub struct RunSnapshot {
     pub pasts: Arc<[Past]>,
     #[doc(hidden)]
     pub host: Arc<HostStatus>,
+    /// Why each invalid block is invalid. Its place only says that it is on no main chain.
+    #[doc(hidden)]
+    pub flaws: Arc<SmallMap<BlockId, String>>,
 }
 
 impl Deref for RunSnapshot {
@@ -29,6 +34,6 @@ impl Deref for RunSnapshot {
 /// Without the further facts.
 impl From<Arc<Snapshot>> for RunSnapshot {
     fn from(snapshot: Arc<Snapshot>) -> Self {
-        Self { snapshot, sync_details: Arc::default(), pasts: Arc::default(), host: Arc::default() }
+        Self { snapshot, sync_details: Arc::default(), pasts: Arc::default(), host: Arc::default(), flaws: Arc::default() }
     }
 }

@@ -240,7 +240,13 @@ impl RunState {
             }
         }
         let pasts = self.pasts(&snapshot).into();
-        RunSnapshot { snapshot, sync_details: Arc::new(sync_details), pasts, host: Arc::clone(&self.host) }
+        RunSnapshot {
+            snapshot,
+            sync_details: Arc::new(sync_details),
+            pasts,
+            host: Arc::clone(&self.host),
+            flaws: Arc::new(self.flaws()),
+        }
     }
 
     /// The past of the network that this state has itself.

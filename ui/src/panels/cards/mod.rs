@@ -121,7 +121,7 @@ pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect) {
             title
         };
         let content = match block.place {
-            BlockPlace::Stale => "stale".to_owned(),
+            BlockPlace::Stale => ctx.ui.stale_or_invalid(block).to_owned(),
             // Its content is unknown.
             _ if block.size == 0 => String::new(),
             _ => payments(ctx, block.transactions.into()),

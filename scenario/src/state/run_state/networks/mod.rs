@@ -6,6 +6,7 @@
 use super::RunState;
 use crate::state::limits::NETWORKS;
 use crate::state::model::{Past, RunKind, Snapshot};
+use rumormill_node::chain::BlockId;
 use rumormill_node::proto::Time;
 use rumormill_node::small_map::SmallMap;
 use rumormill_node::util::sanitize;
@@ -87,6 +88,15 @@ impl RunState {
             other.base.clone_from(&self.base);
             snapshot.other_networks.push(other.snapshot(now));
         }
+    }
+
+    /// Why each invalid block is invalid, in all networks.
+    pub(super) fn flaws(&self) -> SmallMap<BlockId, String> {
+        let mut flaws = SmallMap::new();
+        for network in std::iter::once(self).chain(&self.networks.others) {
+            network.fold.tree.list_flaws(&mut flaws);
+        }
+        flaws
     }
 
     /// The past of each network in a snapshot of this state.

@@ -105,6 +105,9 @@ pub(crate) struct TreeBlock {
     pub(super) transfers: Option<Arc<[Transfer]>>,
     pub(super) header: Option<HeaderDetails>,
     pub(super) refused: Option<Arc<RefusedCopy>>,
+    /// The rule that it breaks, if a node has found one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) flaw: Option<String>,
     /// The branch that it was on at the last tick, which keeps the numbers of branches stable.
     #[serde(skip)]
     pub(super) branch: Option<u8>,
@@ -115,7 +118,16 @@ pub(crate) struct TreeBlock {
 
 impl TreeBlock {
     pub(super) const fn new(block: Block) -> Self {
-        Self { block, is_secret: false, transfers: None, header: None, refused: None, branch: None, dropped: Vec::new() }
+        Self {
+            block,
+            is_secret: false,
+            transfers: None,
+            header: None,
+            refused: None,
+            flaw: None,
+            branch: None,
+            dropped: Vec::new(),
+        }
     }
 
     pub(super) const fn height(&self) -> u64 {

@@ -1,6 +1,7 @@
 //! Plays with the default cluster as a user does, with nothing but the screen.
 
 mod claims;
+mod invalid_blocks;
 pub(super) mod table;
 
 use rand::rngs::ChaCha8Rng;

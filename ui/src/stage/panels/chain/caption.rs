@@ -57,7 +57,9 @@ impl<'a> Branch<'a> {
         let has_secret = ctx.snapshot.chain.iter().any(|block| block.is_secret && block.place != BlockPlace::Stale);
         match self.tip.place {
             BlockPlace::Stale if self.tip.is_secret => ("given up".to_owned(), theme.label),
-            BlockPlace::Stale => (if self.blocks.len() > 1 { "dropped" } else { "stale" }.to_owned(), theme.warn),
+            BlockPlace::Stale => {
+                (if self.blocks.len() > 1 { "dropped" } else { ctx.ui.stale_or_invalid(self.tip) }.to_owned(), theme.warn)
+            }
             _ if self.tip.is_secret => ("secret".to_owned(), theme.bad),
             _ if has_secret => ("public".to_owned(), theme.accent),
             BlockPlace::Branch(number) => {

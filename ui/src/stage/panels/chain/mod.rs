@@ -56,7 +56,7 @@ pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, stage: &Stage) {
     let window = Window::new(blocks, &roles(ctx, stage, &mined_again), &Focus::of_note(ctx), &room);
 
     let others =
-        [(window.other_branches, "more branch", "more branches"), (window.left_out, "more stale block", "more stale blocks")];
+        [(window.other_branches, "more branch", "more branches"), (window.left_out, "more dropped block", "more dropped blocks")];
     let note = ctx.join(others.map(|(count, one, many)| (count > 0).then(|| format::plural(count as u64, one, many))));
     let inside = ctx.frame(area, "Chain", &note);
     if blocks.is_empty() {

@@ -23,9 +23,10 @@ use crate::state::model::{BlockPlace, ChainBlock, RefusedCopy};
 use crate::state::topics::context::Context;
 use crate::state::topics::lifecycle::Lifecycle;
 use crate::state::topics::names::Names;
-use rumormill_node::chain::{BlockId, NodeId};
+use rumormill_node::chain::{BlockError, BlockId, NodeId};
 use rumormill_node::proto::{Event, HeaderDetails};
 use rumormill_node::shared_sort::SharedSort;
+use rumormill_node::small_map::SmallMap;
 use std::collections::{BTreeMap, BTreeSet};
 use std::iter::successors;
 use std::sync::Arc;
@@ -71,6 +72,11 @@ impl BlockTree {
                 let sender = context.names.peer(&body.peer);
                 known.refused.get_or_insert_with(|| Arc::new(RefusedCopy { node, sender, body: **body }));
             }
+            // These say nothing about the block itself.
+            Event::BlockInvalid { reason: BlockError::BodyMismatch | BlockError::Unchecked, .. } => {}
+            Event::BlockInvalid { id, reason, .. } if let Some(known) = self.get_mut(id) => {
+                known.flaw = Some(reason.to_string());
+            }
             _ => {}
         }
     }
@@ -85,6 +91,7 @@ impl BlockTree {
             let known = &mut self.blocks[position];
             known.transfers = known.transfers.take().or(new.transfers);
             known.header = known.header.or(new.header);
+            known.flaw = known.flaw.take().or(new.flaw);
             return;
         }
 
@@ -194,6 +201,17 @@ impl BlockTree {
         }
         self.add_dropped_totals(&mut lines);
         lines
+    }
+
+    /// Adds the blocks that break a rule, and their descendants.
+    pub(crate) fn list_flaws(&self, flaws: &mut SmallMap<BlockId, String>) {
+        for known in &self.blocks {
+            if let Some(flaw) = &known.flaw {
+                flaws.insert(known.block.id, flaw.clone());
+            } else if flaws.contains_key(&known.block.parent) {
+                flaws.insert(known.block.id, "it builds on an invalid block".to_owned());
+            }
+        }
     }
 
     /// Gives the lowest block of each branch the totals of its dropped ancestors.
