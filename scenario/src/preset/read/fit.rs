@@ -8,9 +8,9 @@
 
 use super::Draft;
 use super::sources::{Origin, Sources};
-use crate::preset::Preset;
 use crate::preset::check::{SpannedValue, check};
 use crate::preset::model::claim::NEVER;
+use crate::preset::{Expectation, Preset, What};
 use crate::values::toml_errors::{Diagnostic, Report, Span};
 use rumormill_node::small_map::SmallMap;
 use toml::Spanned;
@@ -41,10 +41,54 @@ pub(super) fn fit(draft: &mut Draft<'_>) -> Option<Preset> {
     loop {
         let found = Report::default();
         let preset = check(&draft.document, sources.file_name, &found);
-        if !adjustments.resolve_round(draft, &found.errors()) {
+        let mut conflicts = found.errors();
+        if let Some(preset) = &preset
+            && conflicts.is_empty()
+        {
+            conflicts = outdated_expectations(draft, preset);
+        }
+
+        if !adjustments.resolve_round(draft, &conflicts) {
             draft.report.add_all(found.into_diagnostics());
             return preset.map(|preset| adjustments.note_in(preset, draft));
         }
+    }
+}
+
+/// A conflict for each expectation that only restates something that the changes have replaced.
+fn outdated_expectations(draft: &Draft<'_>, preset: &Preset) -> Vec<Diagnostic> {
+    let Some(tables) = draft.document.get("expect").and_then(|list| list.get_ref().as_array()) else { return Vec::new() };
+
+    let mut conflicts = Vec::new();
+    for (expectation, table) in preset.expectations.iter().zip(tables) {
+        if let Some(cause) = replaced_setting(expectation, &draft.original, preset) {
+            conflicts.push(Diagnostic::new(table.span(), cause));
+        }
+    }
+    conflicts
+}
+
+/// An exact number of peers restates the topology, and a height that the prepared chain has reached restates its length. All other
+/// expectations are about what the nodes achieve, which a change may well spoil.
+fn replaced_setting(expectation: &Expectation, original: &DeTable<'_>, preset: &Preset) -> Option<String> {
+    let bound = expectation.at_least? as u64;
+    match expectation.what {
+        What::Connected if expectation.at_least == expectation.at_most => {
+            let mut peers = vec![0; preset.nodes.count as usize];
+            for (from, to) in preset.edges() {
+                peers[from as usize] += 1;
+                peers[to as usize] += 1;
+            }
+
+            let is_replaced = preset.nodes.seek_peers() || peers.iter().any(|count| *count != bound);
+            is_replaced.then(|| format!("the nodes no longer have {bound} peers each"))
+        }
+        What::Height => {
+            let prepared = integer(original.get("chain")?.get_ref().get("blocks")?)?;
+            let is_replaced = bound == prepared && u64::from(preset.chain.blocks) < prepared;
+            is_replaced.then(|| format!("the chain no longer starts with {prepared} blocks"))
+        }
+        _ => None,
     }
 }
 
@@ -397,5 +441,28 @@ mod tests {
         assert_eq!(before.len(), 20);
         assert!(Adjustments::default().resolve_round(&mut draft, &before));
         assert!(conflicts(&draft).is_empty());
+    }
+
+    #[test]
+    fn expectation_that_restates_a_replaced_setting_is_skipped() {
+        for (name, change, skipped) in [
+            ("ring-8", "topology.kind = 'line'", 1),
+            ("ring-8", "nodes.count = 5", 0),
+            ("ring-8", "links.loss = '90%'", 0),
+            ("mesh-16", "nodes.count = 20", 1),
+            ("late-joiner", "chain.blocks = 100", 2),
+            ("late-joiner", "chain.blocks = 30000", 0),
+            ("small-world-50", "topology.kind = 'line'", 0),
+        ] {
+            let preset = changed(name, change).unwrap();
+            assert_eq!(preset.skipped_expectations.len(), skipped, "{name} with {change}");
+            assert_eq!(preset.warnings.concat().matches("this expectation is skipped").count(), skipped);
+        }
+    }
+
+    #[test]
+    fn expectation_that_the_user_has_changed_stays() {
+        let changes = ["topology.kind = 'line'", "expect.2.by = '20s'"].map(str::to_owned);
+        assert_eq!(Preset::find_with("ring-8", &changes).unwrap().expectations.len(), 4);
     }
 }
