@@ -32,6 +32,7 @@ use crate::values::toml_errors::nearest;
 use read::{ARGUMENTS, Sources};
 use rumormill_node::store::text_file::read_text;
 use std::path::Path;
+use toml::de::DeTable;
 
 /// The preset that runs by default.
 pub const DEFAULT: &str = "ring-8";
@@ -98,6 +99,18 @@ impl Preset {
             "no preset named {name:?}: {hint}`rumormill preset list` shows the built-in ones, and the path of a preset file \
              (ending in .toml) works too"
         )))
+    }
+
+    /// Whether it has expectations, none of which the user has written or changed.
+    pub(crate) fn has_built_in_expectations(&self) -> bool {
+        let is_built_in = BUILT_IN.iter().any(|(name, _)| *name == self.name);
+        let mut changes = self.changes.iter().filter_map(|change| DeTable::parse(change).ok());
+        if !is_built_in || self.expectations.is_empty() || changes.any(|change| change.get_ref().contains_key("expect")) {
+            return false;
+        }
+
+        // A file can have the name of a built-in preset.
+        Self::find_with(&self.name, &self.changes).is_ok_and(|built_in| built_in.expectations == self.expectations)
     }
 
     /// Parses a preset. Errors call it `name` as well.

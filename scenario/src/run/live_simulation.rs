@@ -101,6 +101,7 @@ impl LiveSimulation {
 
         let scenario = scenario.settings(settings).sink(collector.lines.sink()).listener(collector.clone());
         let mut runner = scenario.on_save_as(for_preset(&save, &preset)).into_runner();
+        runner.play_freely(&preset);
         runner.start();
 
         Self {

@@ -26,6 +26,8 @@ pub(super) struct Presenter {
     pauses_at_scenes: bool,
     pub pauses_at_failures: bool,
     story_sets_speed: bool,
+    /// The dashboard doesn't show the preset's expectations, so it must not stop for them.
+    pub hides_expectations: bool,
 }
 
 #[derive(Default)]
@@ -59,6 +61,7 @@ impl Presenter {
             pauses_at_scenes: pauses,
             pauses_at_failures: pauses && AfterVerdict::of(settings) != AfterVerdict::End,
             story_sets_speed: settings.story_sets_speed && cluster.is_simulation(),
+            hides_expectations: false,
         }
     }
 
@@ -217,7 +220,8 @@ impl Presenter {
         failures.retain(|failure| self.audience.failures.is_new(failure));
 
         let stage = cluster.story.staging.as_ref().map(|staging| &staging.stage);
-        if self.pauses_at_failures && failures.iter().any(|failure| failure.interrupts(stage)) {
+        let mut shown = failures.iter().filter(|failure| failure.is_of_protocol() || !self.hides_expectations);
+        if self.pauses_at_failures && shown.any(|failure| failure.interrupts(stage)) {
             self.pause(cluster);
             self.audience.publish_expectations(cluster, judge);
         }

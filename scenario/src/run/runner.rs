@@ -19,7 +19,7 @@ use super::scenario::{RunResult, Scenario};
 use super::settings::RunSettings;
 use super::user_changes;
 use crate::measure::{ExpectationChecker, Outcome};
-use crate::preset::{Plan, TimelineEntry};
+use crate::preset::{Plan, Preset, TimelineEntry};
 use crate::state::RunEvent;
 use crate::state::model::HostReport;
 use rumormill_node::proto::{Command, EventSink};
@@ -99,6 +99,15 @@ impl<'a> ScenarioRunner<'a> {
             controls: Controls::new(settings.readonly, save),
             keeper: None,
             cluster,
+        }
+    }
+
+    /// Nobody has asked for a verdict, so the dashboard shows the expectations only if the user wrote them. Call it before the run starts.
+    #[doc(hidden)]
+    pub fn play_freely(&mut self, preset: &Preset) {
+        if preset.has_built_in_expectations() {
+            self.presenter.hides_expectations = true;
+            self.presenter.audience.listener.report(HostReport::HiddenExpectations(preset.expectations.len()));
         }
     }
 

@@ -19,6 +19,8 @@ pub(crate) struct ClusterPlan<'a> {
     /// How fast it runs, and when it ends.
     pub run_settings: RunSettings,
     pub session: SessionPlan<'a>,
+    /// It runs on a dashboard, and the user hasn't asked for a verdict.
+    pub is_free_play: bool,
 }
 
 impl<'a> ClusterPlan<'a> {
@@ -42,7 +44,9 @@ impl<'a> ClusterPlan<'a> {
         } else {
             headless(settings, preset, &scenario)
         };
-        Self { preset: preset.clone(), scenario, run_settings: RunSettings { readers, ..run_settings }, session }
+        let wants_verdict = settings.duration.is_some() || settings.keep || settings.reports.has_files();
+        let is_free_play = session.has_dashboard() && !wants_verdict;
+        Self { preset: preset.clone(), scenario, run_settings: RunSettings { readers, ..run_settings }, session, is_free_play }
     }
 
     /// A run that resumes from a data directory. The timeline and the expectations are over.
@@ -58,7 +62,7 @@ impl<'a> ClusterPlan<'a> {
         let readers = Readers { charts: settings.reports.has_report(), ..Readers::default() };
         let scenario = scenario(settings, &preset);
         let run_settings = RunSettings { readers, ..headless(settings, &preset, &scenario) };
-        Self { preset, scenario, run_settings, session: settings.session }
+        Self { preset, scenario, run_settings, session: settings.session, is_free_play: false }
     }
 
     pub(super) fn is_simulation(&self) -> bool {

@@ -77,6 +77,9 @@ impl RunningCluster {
         }
 
         let mut runner = scenario.into_runner();
+        if plan.is_free_play {
+            runner.play_freely(&plan.preset);
+        }
         if let Some(directory) = site.directory.clone() {
             runner.keep_network(site.earlier_network(), move |network| {
                 directory.update(|description| description.network = Some(network.clone()))

@@ -38,8 +38,7 @@ pub(super) fn report(
     let report = Report { preset: &plan.preset, plan: &plan.scenario, outcome, facts };
 
     let has_failed = outcome.has_failed() || outcome.count(Verdict::Missed) > 0;
-    let wants_verdict = settings.duration.is_some() || settings.keep || settings.reports.has_files();
-    if plan.session.has_dashboard() && !wants_verdict && !has_failed {
+    if plan.is_free_play && !has_failed {
         report::print_for_people(&report.account(*length), plan.session.record);
     } else {
         report::print(plan.session.format, &report, *length, plan.session.record);

@@ -18,6 +18,7 @@ use std::time::Duration;
 
 mod conversations;
 mod edits;
+mod free_play;
 mod lasting;
 mod message_limits;
 mod network;

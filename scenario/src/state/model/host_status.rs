@@ -14,6 +14,7 @@ pub enum HostReport {
     Answer(Answer),
     NextUndo(Option<Undoable>),
     NoProofOfWork,
+    HiddenExpectations(usize),
 }
 
 #[doc(hidden)]
@@ -27,6 +28,8 @@ pub struct HostStatus {
     pub next_undo: Option<Undoable>,
     /// Blocks take time instead of hashes, so nothing can hurry them.
     pub lacks_proof_of_work: bool,
+    /// How many of the first expectations the dashboard leaves out. Those of a protocol come after them.
+    pub(crate) hidden_expectations: usize,
 }
 
 impl HostStatus {
@@ -39,6 +42,7 @@ impl HostStatus {
             }
             HostReport::NextUndo(next) => self.next_undo = next,
             HostReport::NoProofOfWork => self.lacks_proof_of_work = true,
+            HostReport::HiddenExpectations(count) => self.hidden_expectations = count,
         }
     }
 

@@ -88,7 +88,9 @@ impl RunState {
                 self.fold.note_loss(at, &text);
             }
             RunEvent::Failure { failure } => {
-                self.log(now, LogLevel::Error, None, "verdict", &failure.text);
+                if failure.is_of_protocol() || self.host.hidden_expectations == 0 {
+                    self.log(now, LogLevel::Error, None, "verdict", &failure.text);
+                }
                 if self.base.failures.len() < FAILURES {
                     self.base.failures.push(Arc::new(failure.clone()));
                 }

@@ -202,6 +202,10 @@ impl RunState {
 
     /// The state of the run at a moment.
     pub fn snapshot(&mut self, now: Time) -> Arc<Snapshot> {
+        self.snapshot_without(0, now)
+    }
+
+    fn snapshot_without(&mut self, hidden_expectations: usize, now: Time) -> Arc<Snapshot> {
         let at = self.fold.run_time(now);
         self.fold.advance(at);
         for index in self.fold.nodes.keys().copied().collect::<Vec<_>>() {
@@ -212,6 +216,10 @@ impl RunState {
         self.fold.fill_base(&mut self.base);
 
         let mut snapshot = self.base.clone();
+        if hidden_expectations > 0 {
+            snapshot.expectations.drain(..hidden_expectations.min(snapshot.expectations.len()));
+            snapshot.failures.retain(|failure| failure.is_of_protocol());
+        }
         self.fold.fill(&mut snapshot, at);
 
         // The path at a single node is only the part that it sees.
@@ -231,7 +239,7 @@ impl RunState {
 
     /// The same with the facts that only a dashboard needs.
     pub fn run_snapshot(&mut self, now: Time) -> RunSnapshot {
-        let snapshot = self.snapshot(now);
+        let snapshot = self.snapshot_without(self.host.hidden_expectations, now);
 
         let mut sync_details = BTreeMap::new();
         for node in snapshot.networks().flat_map(|network| &network.nodes).filter(|node| node.is_running()) {
