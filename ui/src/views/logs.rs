@@ -1,4 +1,4 @@
-//! Log lines, filtered by node, level and text.
+//! Log lines, filtered by node, level and text. A line that repeats has one row, with a count.
 
 use super::View;
 use crate::canvas::layout;
@@ -12,8 +12,10 @@ use crate::view_id::Panel;
 use crate::widgets::frame::filter_note;
 use ratatui::layout::Rect;
 use ratatui::widgets::{Scrollbar, ScrollbarOrientation, ScrollbarState, StatefulWidget as _};
+use rumormill_node::small_map::SmallMap;
 use rumormill_scenario::state::model::{LogLevel, LogLine, Node, NodeState};
 use std::cmp::Reverse;
+use std::sync::Arc;
 use std::time::Duration;
 
 const LEVELS: [LogLevel; 5] = [LogLevel::Error, LogLevel::Warn, LogLevel::Info, LogLevel::Debug, LogLevel::Trace];
@@ -24,6 +26,19 @@ const TIME_AND_LEVEL: usize = 16;
 const TARGET: usize = 10;
 /// A line within this time of an event belongs to it.
 const NEAR: Duration = Duration::from_secs(3);
+/// Columns of the number of repeats.
+const TIMES: usize = 6;
+/// A line is counted in the row of an equal one that is at most this much older, however many nodes write in between.
+const REPEAT_GAP: Duration = Duration::from_secs(60);
+/// After a longer gap, that row must be among this many last ones, so that the news is on the screen.
+const REPEAT_ROWS: usize = 8;
+
+/// Equal lines of one node. The row stays where the first one is.
+struct Row<'a> {
+    first: &'a LogLine,
+    last: &'a LogLine,
+    count: usize,
+}
 
 #[derive(Clone)]
 pub(crate) struct Logs {
@@ -38,8 +53,8 @@ pub(crate) struct Logs {
     rows: usize,
     /// Scroll to new lines.
     following: bool,
-    /// The number of the newest matching line in the last frame.
-    newest: Option<u64>,
+    /// The number of the last visible line in the last frame, and the rows that were below it.
+    anchor: Option<(u64, usize)>,
     /// The moment at which it was opened. The line that is nearest to it is marked.
     moment: Option<Duration>,
     /// That line is kept in view until the user scrolls. Lines of nodes that attach later can be inserted anywhere.
@@ -67,7 +82,7 @@ impl Default for Logs {
             lines_below: 0,
             rows: 0,
             following: true,
-            newest: None,
+            anchor: None,
             moment: None,
             seeks_moment: false,
         }
@@ -97,24 +112,52 @@ impl Logs {
             && (contains(&line.text, &self.filter) || contains(&line.target, &self.filter))
     }
 
+    /// The matching lines, with their repeats counted.
+    fn matching<'a>(&self, lines: &'a [Arc<LogLine>], ui: &UiState) -> Vec<Row<'a>> {
+        let mut rows: Vec<Row<'a>> = Vec::new();
+        let mut positions: SmallMap<(Option<u32>, &str), usize> = SmallMap::new();
+        for line in lines.iter().filter(|line| self.matches(line, ui)) {
+            let position = positions.get_or_insert_with((line.node, &line.text), || rows.len());
+            let is_in_view = rows.len() - *position <= REPEAT_ROWS;
+
+            if let Some(row) = rows.get_mut(*position)
+                && self.is_same_period(row.last, line)
+                && (is_in_view || line.at.saturating_sub(row.last.at) <= REPEAT_GAP)
+            {
+                row.last = line;
+                row.count += 1;
+            } else {
+                *position = rows.len();
+                rows.push(Row { first: line, last: line, count: 1 });
+            }
+        }
+        rows
+    }
+
+    /// Counts start over with the run, and at the event for which the log was opened, whose line needs a row to be marked.
+    fn is_same_period(&self, earlier: &LogLine, later: &LogLine) -> bool {
+        let spans_moment = self.moment.is_some_and(|moment| earlier.at < moment && moment <= later.at.saturating_add(NEAR));
+        !spans_moment && earlier.before_start.is_some() == later.before_start.is_some()
+    }
+
     /// The position of the line for the moment at which the log was opened. Of those at the same time, a warning says most.
-    fn marked_line(&self, matching: &[&LogLine]) -> Option<usize> {
+    fn marked_line(&self, matching: &[Row<'_>]) -> Option<usize> {
         let moment = self.moment?;
         (0..matching.len()).min_by_key(|position| {
-            let line = matching[*position];
+            let line = matching[*position].first;
             (line.at.abs_diff(moment), line.before_start, line.level, Reverse(*position))
         })
     }
 
     /// Keeps the visible lines in place when new ones arrive.
-    fn hold_position(&mut self, matching: &[&LogLine]) {
+    fn hold_position(&mut self, matching: &[Row<'_>]) {
         if !self.following
-            && let Some(newest) = self.newest
+            && let Some((number, were_below)) = self.anchor.take()
         {
             // Old lines are dropped, so the total does not show how many are new.
-            self.lines_below += matching.iter().rev().take_while(|line| line.number > newest).count();
+            let are_below = matching.iter().rev().take_while(|row| row.first.number > number).count();
+            self.lines_below = self.lines_below.saturating_add(are_below).saturating_sub(were_below);
         }
-        self.newest = matching.last().map(|line| line.number);
     }
 }
 
@@ -146,6 +189,7 @@ impl View for Logs {
             Action::Left | Action::Right => {
                 ui.choose_node(action);
                 self.lines_below = 0;
+                self.anchor = None;
                 self.seeks_moment = self.moment.is_some();
             }
             Action::AllNodes => {
@@ -172,8 +216,8 @@ impl View for Logs {
 
     /// The visible lines.
     fn selection_text(&self, ui: &UiState) -> Option<String> {
-        let matching = ui.snapshot.logs.iter().rev().filter(|line| self.matches(line, ui));
-        let mut lines: Vec<String> = matching.skip(self.lines_below).take(self.rows).map(|line| copied_text(line, ui)).collect();
+        let matching = self.matching(&ui.snapshot.logs, ui).into_iter().rev();
+        let mut lines: Vec<String> = matching.skip(self.lines_below).take(self.rows).map(|row| copied_text(&row, ui)).collect();
         lines.reverse();
         Some(lines.join("\n"))
     }
@@ -184,10 +228,9 @@ impl View for Logs {
 
     fn draw_panel(&mut self, ctx: &mut RenderContext<'_>, area: Rect, _panel: Panel) {
         let (theme, glyphs, snapshot) = (ctx.theme, ctx.glyphs, ctx.snapshot);
-        let matching: Vec<&LogLine> =
-            snapshot.logs.iter().map(|line| &**line).filter(|line| self.matches(line, ctx.ui)).collect();
+        let matching = self.matching(&snapshot.logs, ctx.ui);
         let marked = self.marked_line(&matching);
-        let is_too_early = |moment: &Duration| matching.first().is_none_or(|first| moment.saturating_add(NEAR) < first.at);
+        let is_too_early = |moment: &Duration| matching.first().is_none_or(|row| moment.saturating_add(NEAR) < row.first.at);
         let note = ctx.join([
             self.moment.filter(is_too_early).map(|moment| format!("no lines from {} are kept", ctx.ui.date_and_time(moment))),
             (!snapshot.is_single())
@@ -213,15 +256,15 @@ impl View for Logs {
         }
         let longest = snapshot.nodes.iter().map(|node| width(&node.name)).max().unwrap_or(0);
         let names = if snapshot.is_single() { 0 } else { longest.clamp(4, 12) + 1 };
-        let titles = format!("     time level {:<names$}{:<TARGET$}text", if names > 0 { "node" } else { "" }, "topic");
+        let titles = format!("     time level {:<names$}{:<TARGET$}times text", if names > 0 { "node" } else { "" }, "topic");
         let inside = ctx.column_titles(inside, matching.len(), &titles, "");
         let (mut list, scrollbar) = layout::left(inside, inside.width.saturating_sub(1));
         let (height, columns) = (usize::from(list.height), usize::from(list.width));
-        let columns = columns.saturating_sub(TIME_AND_LEVEL + names + TARGET);
+        let columns = columns.saturating_sub(TIME_AND_LEVEL + names + TARGET + TIMES);
         // The number of successive lines that fit.
-        let count_fitting = |lines: &mut dyn Iterator<Item = &&LogLine>| {
+        let count_fitting = |lines: &mut dyn Iterator<Item = &Row<'_>>| {
             let rows = lines.scan(0, |rows, line| {
-                *rows += wrap(&line.text, columns).len();
+                *rows += wrap(&line.first.text, columns).len();
                 Some(*rows)
             });
             rows.take_while(|rows| *rows <= height).count().max(1)
@@ -231,9 +274,10 @@ impl View for Logs {
         let shown = &matching[..matching.len() - self.lines_below];
         let first = shown.len() - count_fitting(&mut shown.iter().rev());
         self.rows = shown.len() - first;
+        self.anchor = shown.last().map(|row| (row.first.number, self.lines_below));
         ctx.mark_cut(&(first..shown.len()), matching.len());
         for (position, line) in shown.iter().enumerate().skip(first) {
-            let texts = wrap(&line.text, columns);
+            let texts = wrap(&line.first.text, columns);
             let (at, below) = layout::top(list, texts.len() as u16);
             draw_line(ctx, at, line, &texts, names);
             ctx.finish_row(at, marked == Some(position), Hit::Row(position));
@@ -252,13 +296,19 @@ impl View for Logs {
     }
 }
 
-fn copied_text(line: &LogLine, ui: &UiState) -> String {
+fn copied_text(row: &Row<'_>, ui: &UiState) -> String {
+    let line = row.first;
+    let repeats = match row.count {
+        1 => String::new(),
+        count => format!(" ({count} times, until {})", ui.log_time(row.last)),
+    };
     let node = line.node.map_or("-".into(), |index| ui.snapshot.node_name(index));
-    format!("{} {} {node} {} {}", ui.log_time(line), line.level.into_str().to_uppercase(), line.target, line.text)
+    format!("{} {} {node} {} {}{repeats}", ui.log_time(line), line.level.into_str().to_uppercase(), line.target, line.text)
 }
 
 /// Draws a line whose text is wrapped into `texts`. `names` is the width of the column for the node.
-fn draw_line(ctx: &mut RenderContext<'_>, area: Rect, line: &LogLine, texts: &[&str], names: usize) {
+fn draw_line(ctx: &mut RenderContext<'_>, area: Rect, row: &Row<'_>, texts: &[&str], names: usize) {
+    let line = row.first;
     let (theme, snapshot) = (ctx.theme, ctx.snapshot);
     let (level, text) = match line.level {
         LogLevel::Error => (theme.bad, theme.title),
@@ -268,13 +318,24 @@ fn draw_line(ctx: &mut RenderContext<'_>, area: Rect, line: &LogLine, texts: &[&
     };
     let node = line.node.map_or("-".into(), |index| snapshot.node_name(index));
     let (color, time) = (ctx.name_style(&node), ctx.ui.log_time(line));
+    let times = ctx.glyphs.set.choose("×", "x");
     let mut writer = ctx.line(area);
     writer.skip(1).right(8, &time, theme.label).skip(1).left(6, &line.level.into_str().to_uppercase(), level);
     if names > 0 {
         writer.left(names - 1, &node, color.bold()).skip(1);
     }
     writer.left(TARGET, &line.target, theme.label);
+    if row.count > 1 {
+        writer.right(TIMES - 1, &format!("{}{times}", row.count), theme.accent);
+
+        // Wrapping it would move the rows below.
+        let until = format!("  until {}", ctx.ui.log_time(row.last));
+        let end = TIME_AND_LEVEL + names + TARGET + TIMES + texts.last().map_or(0, |text| width(text));
+        if row.last.at > line.at && end + width(&until) <= usize::from(area.width) {
+            ctx.line(layout::row(area, texts.len().saturating_sub(1))).skip(end).put(&until, theme.label);
+        }
+    }
     for (row, part) in texts.iter().enumerate() {
-        ctx.put_with_names(layout::left(layout::row(area, row), (TIME_AND_LEVEL + names + TARGET) as u16).1, part, text);
+        ctx.put_with_names(layout::left(layout::row(area, row), (TIME_AND_LEVEL + names + TARGET + TIMES) as u16).1, part, text);
     }
 }

@@ -86,6 +86,7 @@ mod keys;
 mod layout;
 mod leaving;
 mod location;
+mod logs;
 mod menu;
 mod network;
 mod paths;
