@@ -47,7 +47,7 @@ const SHORT_HELP: [(&str, &str); 8] = [
     ("network", "Keep an experiment separate from others"),
     ("ephemeral", "Keep everything in memory"),
     ("name", "Name to show on dashboards"),
-    ("traffic", "Send peers this many small payments a second"),
+    ("traffic", "Send peers this many automatic payments a second"),
 ];
 
 const DETAILS: &str = "\

@@ -297,7 +297,7 @@ fn key_starts_payments_to_a_named_peer() {
     let mut terminal =
         Terminal::run(&["node", "0", &nodes.known[0].address, "--name", "alice", "--ephemeral", "--tries", "50000"]);
     terminal.wait(TIMEOUT, "the peer and a block", |screen| screen.contains("bob") && screen.contains(" by you"));
-    terminal.expect("9", "T starts small payments");
+    terminal.expect("9", "T starts automatic payments");
     terminal.expect("T", "from you to bob");
     terminal.press("4/TX\r");
     terminal.wait(TIMEOUT, "the receiver of a relayed payment", |screen| screen.contains("you → bob"));

@@ -2,7 +2,7 @@
 //! change.
 
 use super::{Speed, exact};
-use rumormill_node::proto::{Direction, SyncPhase};
+use rumormill_node::proto::{Direction, Misbehavior, SyncPhase};
 use std::time::Duration;
 
 /// Maximum width of [`count`].
@@ -264,6 +264,12 @@ pub(crate) fn enumerate(names: &[String], plural: &str) -> String {
         [first @ .., last] if first.len() <= 2 => format!("{} and {last}", first.join(", ")),
         _ => format!("{} {plural}", names.len()),
     }
+}
+
+/// The reason for a penalty or a ban, as the dashboard says it. RPC and stored bans have the node's own words.
+#[doc(hidden)]
+pub fn offense(reason: &str) -> &str {
+    if reason == Misbehavior::Spam.to_string() { "sent spam" } else { reason }
 }
 
 #[cfg(test)]

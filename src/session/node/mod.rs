@@ -29,7 +29,7 @@ pub(crate) struct RunArguments {
     /// Record the run to a new file, for `rumormill replay`
     #[arg(long, value_name = "FILE")]
     record: Option<PathBuf>,
-    /// Send peers this many small payments a second, as long as the node has more than 10 coins. Press T on the dashboard to
+    /// Send peers this many automatic payments a second, as long as the node has more than 10 coins. Press T on the dashboard to
     /// start or stop them
     #[arg(long, value_name = "RATE", value_parser = sample_payments::parse_rate, allow_negative_numbers = true)]
     traffic: Option<f64>,

@@ -47,10 +47,10 @@ impl SamplePayments {
     /// Starts or stops the payments. Returns the rest of a sentence about the node.
     pub(super) fn toggle(&mut self) -> String {
         if self.timer.take().is_some() {
-            return "stops its small payments".to_owned();
+            return "stops its automatic payments".to_owned();
         }
         self.timer = Some(timer::every(Duration::from_secs_f64(1.0 / self.rate), Instant::now()));
-        format!("sends small payments to its peers, {} a second, while it has more than {} coins", self.rate, RESERVE / 100)
+        format!("sends automatic payments to its peers, {} a second, while it has more than {} coins", self.rate, RESERVE / 100)
     }
 
     /// Waits until the next payment is due.

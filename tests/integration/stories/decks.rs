@@ -146,9 +146,9 @@ mod demos_play {
 
         late_joiner: "late-joiner" shows ["validated", "of 20,0", "by peer"];
 
-        spam: "spam" shows ["adversary", "drop below -20", "MB/s"];
+        spam: "spam" shows ["attacker", "drop below -20", "MB/s"];
 
-        eclipse: "eclipse" shows ["adversaries: 3 of 3", "height of victim"];
+        eclipse: "eclipse" shows ["attackers: 3 of 3", "height of victim"];
 
         behind_routers: "behind-routers" shows ["NAT router", "blocked", "introduce", "handshake-ack"];
 

@@ -87,7 +87,7 @@ fn pictures_have_what_a_note_says_in_words() {
         ("world", "Each region shows how long", "miner"),
         ("world", "Each region shows how long", "last block's route"),
         ("handshake", "It waits in his mempool", "in mempool: 12.50"),
-        ("spam", "has banned", "messages"),
+        ("spam", "has banned", "sent spam"),
     ] {
         let mut presenter = Presenter::of_demo(&demo(name, &[]));
         presenter.go_to(note);

@@ -46,7 +46,7 @@ fn honest_peer_prevents_an_eclipse() {
 #[test]
 #[ignore = "slow: .ci/run runs it"]
 fn honest_peer_from_the_presenter_ends_an_eclipse() {
-    for step in ["What if the adversary stops", "would have been enough"] {
+    for step in ["What if the attacker stops", "would have been enough"] {
         let mut presenter = Presenter::of_demo(&demo("eclipse", &[]));
         presenter.go_to(step);
         presenter.inject("link = 'n30', to = 'n20'");

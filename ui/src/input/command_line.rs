@@ -16,7 +16,7 @@ use rumormill_scenario::limits::{DEFAULT_FEE, DEFAULT_MISCONDUCT, MAX_MINED_BLOC
 use rumormill_scenario::preset::{DoubleSpend, Fault};
 use rumormill_scenario::read_fault;
 use rumormill_scenario::state::model::{ChainBlock, ClassTopology, HostCommand, Misconduct};
-use rumormill_scenario::values::{self, LinkChange, Selection};
+use rumormill_scenario::values::{self, LinkChange, Selection, format};
 use strum::VariantArray;
 
 /// Candidates listed above the command line.
@@ -63,7 +63,7 @@ const COMMANDS: &[Command] = &[
         "partition",
         "NODE... [TIME]",
         Requires::Faults,
-        "separates nodes from all others, as in partition n0..n3",
+        "cuts nodes off from all others, as in partition n0..n3",
         |arguments| {
             let group = arguments.nodes();
             match group.len() {
@@ -360,7 +360,7 @@ fn candidates(text: &str, ui: &UiState) -> Vec<Candidate> {
         let takes_peer = command.is_some_and(|command| command.arguments.contains("PEER") || command.name == "pay");
         let takes_ban = command.is_some_and(|command| command.name == "unban");
         let bans = ui.selected_node().into_iter().flat_map(|node| &node.bans).filter(|ban| takes_ban && starts(&ban.name));
-        let bans = bans.map(|ban| (format!("{before}{}", ban.name), format!("banned: {}", ban.reason)));
+        let bans = bans.map(|ban| (format!("{before}{}", ban.name), format!("banned: {}", format::offense(&ban.reason))));
         let forgets = command.is_some_and(|command| command.name == "forget");
         let absent =
             ui.selected_node().into_iter().flat_map(|node| &node.absent_peers).filter(|peer| forgets && starts(&peer.address));

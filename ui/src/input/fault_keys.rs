@@ -82,13 +82,13 @@ fn partition(ui: &UiState, selected: u32) -> Outcome {
     }
     if group.len() >= snapshot.nodes.len() {
         let reason = if snapshot.nodes.len() < 2 {
-            "a single node cannot be separated from others"
+            "a single node cannot be cut off from others"
         } else {
             "all nodes are marked: none is left on the other side. v unmarks a node"
         };
         return Outcome::Rejected(reason.to_owned());
     }
-    let title = format!("Separate {} from the rest", names(snapshot, &group));
+    let title = format!("Cut off {} from the rest", names(snapshot, &group));
     Outcome::Prompt(PopUp::new(title, HostCommand::inject(Fault::separate(group), LINK_FAULT)))
 }
 
@@ -170,11 +170,11 @@ mod tests {
     fn partition_separates_the_marked_nodes_or_the_selected_one() {
         let mut ui = ui();
         let (title, command) = prompt(outcome(Action::Partition, &ui, Ok(None)));
-        assert_eq!(title, "Separate n5 from the rest");
+        assert_eq!(title, "Cut off n5 from the rest");
         assert_eq!(command, HostCommand::inject(Fault::separate([5]), LINK_FAULT));
         ui.here_mut().marked.extend([0, 7, 1, 99]);
         let (title, command) = prompt(outcome(Action::Partition, &ui, Ok(None)));
-        assert_eq!(title, "Separate n0, n1, n7 from the rest");
+        assert_eq!(title, "Cut off n0, n1, n7 from the rest");
         assert_eq!(command, HostCommand::inject(Fault::separate([0, 1, 7]), LINK_FAULT));
         ui.here_mut().marked.extend(0..8);
         assert!(rejection(outcome(Action::Partition, &ui, Ok(None))).contains("v unmarks a node"));

@@ -172,7 +172,7 @@ impl Field {
 /// What a fault does, and the field for its strength if it has one.
 fn details(fault: &Fault) -> (&'static str, Option<Field>) {
     match fault {
-        Fault::Kill(_) => ("Killed like kill -9, then restarted with its own store", None),
+        Fault::Kill(_) => ("Killed like kill -9, then restarted from its saved data", None),
         Fault::Pause(_) => ("Its connections stay open, but it does not respond", None),
         Fault::Partition { .. } => ("Cuts all links between the two sides", None),
         Fault::Link { change: LinkChange { latency: Some(delay), .. }, .. } => {

@@ -236,10 +236,10 @@ static TABLE: &[KeyBinding] = &[
         .views(&[ViewId::Cluster])
         .requires(Class)
         .help("Enlarges or restores a class's ranking"),
-    fault(Action::Partition, "partition", &[ch('p')]).help("Separates the selected or marked nodes from the rest").menu(
+    fault(Action::Partition, "cut off", &[ch('p')]).help("Cuts off the selected or marked nodes from the rest").menu(
         Links,
-        "Partition",
-        "Cuts it off, with any marked nodes. Watch each side mine its own branch of the chain.",
+        "Cut it off",
+        "Any marked nodes go with it. Watch each side mine its own branch of the chain.",
     ),
     hint(Action::PreviousPanel, "panel", &[key(KeyCode::Left), ch('h')]).views(PANEL_VIEWS).help("Goes to the previous panel"),
     hint(Action::NextPanel, "panel", &[key(KeyCode::Right)]).views(PANEL_VIEWS).help("Goes to the next panel"),
@@ -267,8 +267,8 @@ static TABLE: &[KeyBinding] = &[
     hint(Action::Traffic, "traffic", &[ch('T')])
         .requires(Requires::Traffic)
         .help("Starts or stops the automatic payments")
-        .menu(Act, "Start small payments", "Watch them spread, and fill the blocks.")
-        .or("Stop small payments", "Watch the blocks get emptier."),
+        .menu(Act, "Pay automatically", "Watch the payments spread, and fill the blocks.")
+        .or("End automatic payments", "Watch the blocks get emptier."),
     peer(Action::Connect, "connect", &[ch('a')]).help("Connects to an address").menu(
         Peer,
         "Connect to an address",
@@ -316,7 +316,7 @@ static TABLE: &[KeyBinding] = &[
     ),
     fault(Action::Cut, "cut", &[ch('c')]).help("Cuts the selected link, or all of the node's links").menu(
         Links,
-        "Cut",
+        "Cut links",
         "Nothing gets through. Watch blocks take another route, if there is one.",
     ),
     fault(Action::Latency, "latency", &[ch('l')]).help("Adds latency to the selected links").menu(
@@ -347,7 +347,7 @@ static TABLE: &[KeyBinding] = &[
     bind(Action::Mark, "mark", &[ch('v')])
         .faults(&[ViewId::Cluster])
         .help("Marks or unmarks a node for p, A, L and !")
-        .menu(Links, "Mark the node", "Then select another node, to link the two or to partition them together.")
+        .menu(Links, "Mark the node", "Then select another node, to link the two or to cut them off together.")
         .or("Unmark the node", "It is left out of the next action."),
     edit(Action::AddNode, "add", &[ch('A')])
         .help("Adds a node, linked to the selected and marked ones. Its links are slow until it has caught up")

@@ -24,7 +24,7 @@ impl KeyBinding {
             Mine => "mine a block",
             Bump => "raise the fee",
             CancelPayment => "cancel the payment",
-            Traffic => "small payments",
+            Traffic => "automatic payments",
             Connect => "connect to a peer",
             Forget => "forget an address",
             Kill => "kill the node",

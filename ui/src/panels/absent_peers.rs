@@ -54,7 +54,10 @@ fn advice(ctx: &RenderContext<'_>, node: &Node) -> Vec<(&'static str, String)> {
 pub(super) fn absence<'a>(ctx: &RenderContext<'_>, node: &'a Node, row: PeerRow<'a>) -> (String, Option<&'a str>) {
     let now = ctx.snapshot.clock.elapsed;
     if let Some(ban) = row.ban(node) {
-        return (format!("banned for another {}", format::duration(ban.until.saturating_sub(now))), Some(&ban.reason));
+        return (
+            format!("banned for another {}", format::duration(ban.until.saturating_sub(now))),
+            Some(format::offense(&ban.reason)),
+        );
     }
     let PeerRow::Absent(peer) = row else { return (String::new(), None) };
     match &peer.absence {

@@ -41,7 +41,7 @@ pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, block: &ChainBlock, 
         BlockPlace::Branch(number) => format!("on branch {}", theme.branch(number).0),
         BlockPlace::Stale => "stale: on no main chain".to_owned(),
     };
-    let or_none = |text: String| if text.is_empty() { "none".to_owned() } else { text };
+    let successors = if children.is_empty() { String::new() } else { format!(", next {}", children.join(", ")) };
     let age = format::duration(block.age_at(snapshot.clock.elapsed));
     let branch_work = match block.place {
         BlockPlace::Shared => String::new(),
@@ -50,10 +50,11 @@ pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, block: &ChainBlock, 
     let mut rows: Vec<(&str, String, Style)> = vec![
         ("place", place, marker(theme, ctx.glyphs.set, block.place).1),
         ("miner", ctx.name(&block.miner).0.to_owned(), ctx.name_style(&block.miner)),
-        ("parent", format!("{parent}, next {}", or_none(children.join(", "))), theme.text),
+        ("parent", format!("{parent}{successors}"), theme.text),
     ];
     if !snapshot.is_single() {
-        rows.push(("tip of", or_none(names(snapshot, &block.tip_of, columns)), theme.text));
+        let nodes = if block.tip_of.is_empty() { "no node".to_owned() } else { names(snapshot, &block.tip_of, columns) };
+        rows.push(("tip of", nodes, theme.text));
     }
     rows.extend([
         ("work", format!("{}{branch_work}", known(block.difficulty, || work(Some(block.difficulty)))), theme.text),
@@ -117,12 +118,12 @@ fn draw_transactions(ctx: &mut RenderContext<'_>, area: Rect, block: &ChainBlock
     let (title, list) = layout::top(area, 1);
     let transfers = block.transfers.as_deref().unwrap_or_default();
     let text = match count {
-        _ if block.size == 0 => "its transactions are unknown: it is older than this run".to_owned(),
-        0 => "no transactions".to_owned(),
+        _ if block.size == 0 => "its payments are unknown: it is older than this run".to_owned(),
+        0 => "no payments".to_owned(),
         _ if transfers.is_empty() => {
-            format!("{}, unknown in this recording", format::plural(count as u64, "transaction", "transactions"))
+            format!("{}, unknown in this recording", format::plural(count as u64, "payment", "payments"))
         }
-        _ => format::plural(count as u64, "transaction", "transactions"),
+        _ => format::plural(count as u64, "payment", "payments"),
     };
     ctx.line(title).skip(1).put(&text, theme.title);
     if transfers.is_empty() {

@@ -198,7 +198,11 @@ fn view_of(node: &Node, other: &Node, now: Duration) -> String {
         return "reports nothing".to_owned();
     }
     if let Some(ban) = node.bans.iter().find(|ban| ban.id == other.id) {
-        return format!("has banned {name} for another {}: {}", format::duration(ban.until.saturating_sub(now)), ban.reason);
+        return format!(
+            "has banned {name} for another {}: {}",
+            format::duration(ban.until.saturating_sub(now)),
+            format::offense(&ban.reason)
+        );
     }
 
     if let Some(peer) = connection(node, other) {

@@ -15,7 +15,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 /// The titles of the columns that only a preset or a fault fills.
-const CONFIGURED_COLUMNS: [&str; 7] = ["latency", "loss", "lost", "limit/s", "corrupt", "reorder", "twice"];
+const CONFIGURED_COLUMNS: [&str; 7] = ["latency", "loss", "lost", "limit/s", "corrupt", "reorder", "duplicate"];
 
 /// Limits above this are not noticeable: a full block takes less than eight seconds.
 const NOTICEABLE_LIMIT: u64 = 1_000_000;
@@ -215,7 +215,7 @@ fn cells(ctx: &RenderContext<'_>, link: &Link, change: Change, names: usize) -> 
         measured(Column::number(2, "now/s", format::BYTES_WIDTH + 1), Some(format::bytes(link.rate))),
         configured(Column::number(3, "corrupt", 8), |link| (link.corrupt > 0).then(|| format::share(link.corrupt))),
         configured(Column::number(4, "reorder", 8), |link| (link.reorder > 0).then(|| format::share(link.reorder))),
-        configured(Column::number(5, "twice", 7), |link| (link.duplicate > 0).then(|| format::share(link.duplicate))),
+        configured(Column::number(5, "duplicate", 10), |link| (link.duplicate > 0).then(|| format::share(link.duplicate))),
     ]
 }
 

@@ -37,7 +37,7 @@ const TITLES: &[&str] = &[
     "height",
     "behind",
     "peers",
-    "hostile",
+    "attackers",
     "reputation",
     "in/s",
     "out/s",
@@ -104,7 +104,7 @@ fn cells<'a>(snapshot: &'a Snapshot) -> impl Fn(&RenderContext<'_>, Row<'a>) -> 
     let has_adversaries = nodes.iter().any(|node| node.adversary.is_some());
     // A node that misbehaves for a moment doesn't get a column, which would take the room of the reputation's bar.
     let is_for_good = |node: &Node| node.adversary.is_some() && snapshot.active_fault(FaultKind::Other, node.index).is_none();
-    let hostile_columns = if nodes.iter().any(is_for_good) { 8 } else { 0 };
+    let hostile_columns = if nodes.iter().any(is_for_good) { 10 } else { 0 };
     let groups = nodes.iter().filter_map(|node| node.group.as_deref()).map(width).max().map_or(0, |group| group.clamp(5, 12) + 3);
     let tries = |node: &Node| node.mining.filter(|_| node.is_running()).map_or(0, |mining| mining.tries_per_second);
     let all_tries = nodes.iter().map(tries).fold(0, u64::saturating_add);
@@ -155,7 +155,7 @@ fn cells<'a>(snapshot: &'a Snapshot) -> impl Fn(&RenderContext<'_>, Row<'a>) -> 
             Column::number(0, "height", (heights + watched) * chain).cell(started(format::exact(node.height)), numbers),
             Column::number(lag_priority, "behind", 8 * chain).cell(unless_zero(node.lag, format::count(node.lag)), numbers),
             Column::number(2, "peers", 6).cell(running(node.peers.len().to_string()), numbers),
-            Column::number(2, "hostile", hostile_columns).cell(unless_zero(hostile, hostile.to_string()), theme.bad),
+            Column::number(2, "attackers", hostile_columns).cell(unless_zero(hostile, hostile.to_string()), theme.bad),
             reputation.map_or(reputations.cell("", numbers), |value| reputations.centered(value, reputation_style(theme, value))),
             Column::number(4, "in/s", rates).cell(running(bandwidth::rate(node, node.rate().0)), numbers),
             Column::number(4, "out/s", rates).cell(running(bandwidth::rate(node, node.rate().1)), numbers),

@@ -89,7 +89,7 @@ impl Payments {
         if payments.is_empty() {
             let text = match self.filter.is_empty() {
                 false => "no match; Esc clears the filter",
-                true if Requires::Traffic.is_met(snapshot) => "none yet; $ opens a form to pay, and T starts small payments",
+                true if Requires::Traffic.is_met(snapshot) => "none yet; $ opens a form to pay, and T starts automatic payments",
                 true if Requires::Peers.is_met(snapshot) => "none yet; $ opens a form to pay",
                 true => "none yet",
             };

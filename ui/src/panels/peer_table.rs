@@ -75,7 +75,7 @@ fn remark<'a>(ctx: &RenderContext<'_>, node: &Node, peer: &'a Peer) -> Option<(C
     if let Some(trouble) = ctx.snapshot.peer_trouble(node, peer) {
         let text = match trouble {
             PeerTrouble::Silent(time) => format!("silent for {}", format::duration(time)),
-            PeerTrouble::Penalized => peer.worst_penalty().unwrap_or("poor reputation").to_owned(),
+            PeerTrouble::Penalized => peer.worst_penalty().map_or("poor reputation", format::offense).to_owned(),
             PeerTrouble::Flooding(rate) => format!("flood: {} messages/s", format::count(rate)),
             PeerTrouble::Incompatible => incompatibility(peer)?,
             PeerTrouble::Behind(blocks) => format!("{} behind", format::plural(blocks, "block", "blocks")),
@@ -85,10 +85,10 @@ fn remark<'a>(ctx: &RenderContext<'_>, node: &Node, peer: &'a Peer) -> Option<(C
 
     let is_current = |at: Duration| peer.reputation <= -1.0 || ctx.snapshot.clock.elapsed.saturating_sub(at) < RECENT_PENALTY;
     if let Some(penalty) = peer.reputation_history.iter().find(|change| change.delta < 0.0 && is_current(change.at)) {
-        return Some((penalty.reason.as_str().into(), theme.warn));
+        return Some((format::offense(&penalty.reason).into(), theme.warn));
     }
     match peer.node.and_then(|index| ctx.snapshot.node(index)).and_then(|node| node.adversary.as_deref()) {
-        Some(behavior) => Some((format!("adversary: {behavior}").into(), theme.bad)),
+        Some(behavior) => Some((format!("attacker: {behavior}").into(), theme.bad)),
         None => peer.is_punched.then(|| ("hole punching".into(), theme.label)),
     }
 }
@@ -112,7 +112,7 @@ fn counts(ctx: &RenderContext<'_>, node: &Node) -> Vec<(String, Style)> {
         (count(|standing| *standing == Standing::Troubled(PeerTrouble::Penalized)), " penalized", theme.warn),
         (count(|standing| matches!(standing, Standing::Troubled(PeerTrouble::Flooding(_)))), " flooding", theme.warn),
         (count(|standing| *standing == Standing::Troubled(PeerTrouble::Incompatible)), " incompatible", theme.warn),
-        (adversaries, if adversaries == 1 { " adversary" } else { " adversaries" }, theme.bad),
+        (adversaries, if adversaries == 1 { " attacker" } else { " attackers" }, theme.bad),
         (node.ban_count(), " banned", theme.bad),
         (
             count(|standing| matches!(standing, Standing::Lost | Standing::Left)),

@@ -178,7 +178,7 @@ impl Relays {
             let is_filtered = !self.filter.is_empty() || self.kind.is_some();
             let none = match ctx.ui.selected_node().filter(|_| ctx.ui.here().one_node) {
                 Some(node) if node.state == NodeState::Syncing => "none yet: the blocks of a download are not listed",
-                _ if can_pay => "none yet; T starts small payments to the peers",
+                _ if can_pay => "none yet; T starts automatic payments to the peers",
                 _ => "none yet",
             };
             return ctx.placeholder(inside, if is_filtered { "no match; Esc clears the filter" } else { none });

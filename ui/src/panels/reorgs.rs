@@ -101,7 +101,7 @@ impl Reorgs {
             ("what", format!("{} {}", who(snapshot, reorg), reorg.change()), theme.title),
             ("when", time, theme.text),
             ("nodes", names(snapshot, &reorg.nodes, columns), theme.text),
-            ("transactions", summary, theme.text),
+            ("payments", summary, theme.text),
         ];
         let reversed = reversed.iter().take(REVERSED).flat_map(|sentence| wrap(sentence, columns));
         rows.extend(reversed.map(|line| ("", line.to_owned(), theme.bad)));

@@ -65,6 +65,7 @@ impl RenderContext<'_> {
         let condition = self.condition(node);
         let explained = match condition {
             Condition::Banned => "ban",
+            Condition::Adversary => "attacker",
             Condition::Eclipsed => "eclipse",
             Condition::Branch(_) => "branch",
             _ => condition.word(),

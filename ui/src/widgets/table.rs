@@ -13,11 +13,12 @@ use std::borrow::Cow;
 use std::collections::BTreeSet;
 
 /// Titles of earlier releases, which configurations may contain, with the columns that now have their content.
-const FORMER_TITLES: [(&str, &str); 11] = [
+const FORMER_TITLES: [(&str, &str); 12] = [
     ("block", "block id"),
     ("tip", "height"),
     ("lag", "behind"),
-    ("adv", "hostile"),
+    ("adv", "attackers"),
+    ("hostile", "attackers"),
     ("rep", "reputation"),
     ("sync", "state"),
     ("RTT", "ping"),

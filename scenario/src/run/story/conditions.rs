@@ -6,6 +6,7 @@ use crate::catalogue::Measure;
 use crate::measure::{Scope, has_caught_up};
 use crate::preset::variable::EventValue;
 use crate::preset::{Trigger, When};
+use crate::values::format::offense;
 use crate::values::{Selection, format};
 use rumormill_node::chain::{AccountId, BlockId, NodeId, PaymentStatus, TxId};
 use rumormill_node::proto::{DoubleSpendStage, Event, NodeEvent};
@@ -98,9 +99,15 @@ fn occurrence_of(trigger: &Trigger, &NodeEvent { node, ref event, .. }: &NodeEve
         (When::Penalty, Event::Reputation { peer, delta: ..0, value, reason, .. })
             if i128::from(*value) <= -100 * i128::from(at_least) =>
         {
-            seen(pair(judged(peer)?, node).with(Reason, reason).with(Reputation, (f64::from(*value) / 100.0).round() as i32))
+            seen(
+                pair(judged(peer)?, node)
+                    .with(Reason, offense(&reason.to_string()))
+                    .with(Reputation, (f64::from(*value) / 100.0).round() as i32),
+            )
         }
-        (When::Ban, Event::Banned { peer, reason, .. }) => seen(pair(judged(peer)?, node).with(Reason, reason)),
+        (When::Ban, Event::Banned { peer, reason, .. }) => {
+            seen(pair(judged(peer)?, node).with(Reason, offense(&reason.to_string())))
+        }
         (When::Confirmed | When::Reversed, Event::Payment { id, transfer, status, is_received: true, .. }) => {
             let payer = owner(&transfer.from).filter(|payer| trigger.payers.contains(*payer) && trigger.nodes.contains(node))?;
             let values = pair(node, payer).with(Amount, format::coins(transfer.amount)).with(Fee, format::coins(transfer.fee));

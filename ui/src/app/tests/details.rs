@@ -70,7 +70,7 @@ fn thousands_of_transactions_can_be_scrolled() {
     (block.transfers, block.transactions) = (Some(transfers.collect()), 5_000);
     let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, snapshot);
     press(&mut app, "6\n");
-    assert!(page(&mut app).contains("5,000 transactions"));
+    assert!(page(&mut app).contains("5,000 payments"));
     press(&mut app, "G");
     let shown = page(&mut app);
     assert!(shown.contains("5000  n0       →  n1"), "{shown}");
@@ -193,7 +193,7 @@ fn footer_invites_play_on_narrow_screens() {
 
         let shown = text(&drawn(&mut app, 80, 24));
         let footer = shown.lines().last().unwrap();
-        assert!(["p partition", offer, "? help"].iter().all(|hint| footer.contains(hint)), "{footer}");
+        assert!(["p cut off", offer, "? help"].iter().all(|hint| footer.contains(hint)), "{footer}");
     }
 }
 
@@ -288,13 +288,13 @@ fn narrow_screens_tell_which_peers_are_adversaries() {
     let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, snapshot);
     press(&mut app, "3");
     let shown = text(&drawn(&mut app, 80, 24));
-    assert!(shown.contains("◆ n1") && shown.contains("● n4") && shown.contains("1 adversary"), "{shown}");
+    assert!(shown.contains("◆ n1") && shown.contains("● n4") && shown.contains("1 attacker"), "{shown}");
 }
 
 #[test]
 fn reason_of_a_ban_is_shown_in_full() {
     let mut snapshot = snapshots::cluster(5, snapshots::TICK);
-    let reason = "sent too many unsolicited messages";
+    let reason = "sent a reason that is just as long";
     let ban = Ban { id: "4be19c02".repeat(8), name: "n11".to_owned(), reason: reason.to_owned(), ..Ban::default() };
     snapshot.nodes[0].bans = vec![ban];
     let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, snapshot);

@@ -58,7 +58,7 @@ fn peers_view_explains_a_peer_and_stays_on_it_when_it_leaves() {
     run.disconnect(62_000, 0, 7, 7);
     show(&mut app, run.run_snapshot(65_000));
     let page = screen(&mut app, (130, 40));
-    for expected in ["─ :8007 ─", "left 3 s ago", "Why its reputation was", "-9.5 in total", "-10.0 2× sent too many"] {
+    for expected in ["─ :8007 ─", "left 3 s ago", "Why its reputation was", "-9.5 in total", "-10.0 2× sent spam"] {
         assert!(page.contains(expected), "{expected} in\n{page}");
     }
     assert_eq!(press(&mut app, "X"), None, "no other peer is disconnected in its place");

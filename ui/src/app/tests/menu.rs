@@ -205,7 +205,7 @@ fn commands_name_their_words_and_their_other_names() {
         ("misbehave n3 lie", "lie is unknown; misbehave needs one of spam, invalid-blocks, forged-payments"),
         ("mining n3", "mining needs on or off"),
         ("heal", "'undo' undoes"),
-        ("split n0 n1", "'partition' separates"),
+        ("split n0 n1", "'partition' cuts"),
     ] {
         assert_eq!(keys(&mut app, &format!(":{typed}\n")), None);
         assert!(screen(&mut app).contains(answer), "{}", screen(&mut app));

@@ -46,7 +46,7 @@ fn describe(ctx: &RenderContext<'_>, cause: &ReputationCause) -> String {
         // The count would stop at the limit, although the peer goes on.
         ReputationCause::Conduct { reason, .. } if cause.hourly_limit().is_some() => reason.clone(),
         ReputationCause::Conduct { reason, count } => {
-            format!("{}{} {reason}", format::exact(*count), ctx.glyphs.set.choose("×", "x"))
+            format!("{}{} {}", format::exact(*count), ctx.glyphs.set.choose("×", "x"), format::offense(reason))
         }
         ReputationCause::Unknown => "from changes that weren't observed".to_owned(),
         ReputationCause::Cap => "beyond the limit of 100".to_owned(),

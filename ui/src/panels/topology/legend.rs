@@ -13,11 +13,11 @@ const UNUSUAL_LINES: [(Kind, &str); 8] = [
     (Kind::Cut, "cut"),
     (Kind::Impaired, "slowed"),
     (Kind::Troubled, "in trouble"),
-    (Kind::Hostile, "to an adversary"),
+    (Kind::Hostile, "to an attacker"),
     (Kind::Punched, "punched"),
     (Kind::Slow, "slow"),
     (Kind::Busy, "busy"),
-    (Kind::Flooded, "busy, with an adversary"),
+    (Kind::Flooded, "busy, with an attacker"),
 ];
 
 /// A symbol, its style, and what it means.
@@ -50,7 +50,7 @@ pub(super) fn states(ctx: &RenderContext<'_>) -> Vec<Entry> {
 /// `3 down`
 pub(super) fn describe(condition: Condition, count: u64) -> String {
     match condition {
-        Condition::Adversary => format::plural(count, "adversary", "adversaries"),
+        Condition::Adversary => format::plural(count, "attacker", "attackers"),
         _ => condition.counted(count),
     }
 }

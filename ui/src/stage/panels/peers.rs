@@ -169,7 +169,7 @@ fn draw_frame(ctx: &mut RenderContext<'_>, area: Rect, node: &Node, peers: usize
     let counted = format::plural(peers as u64, "peer", "peers");
     let note = match ctx.snapshot.adversary_peers(node) {
         0 => counted.clone(),
-        hostile => format!("adversaries: {hostile} of {}", node.peers.len()),
+        hostile => format!("attackers: {hostile} of {}", node.peers.len()),
     };
     let inside = frame(ctx, area, &format!("{TITLE}{}", node.name), &note);
 
@@ -233,7 +233,7 @@ fn draw_ban(ctx: &mut RenderContext<'_>, table: &Table, position: usize, ban: &B
     let area = table.bar(columns, position);
     ctx.clear(area);
 
-    let text = format!("banned for {left} more: {}", ban.reason);
+    let text = format!("banned for {left} more: {}", format::offense(&ban.reason));
     let rows = layout::top(area, (table.thickness - 1) / 2).1;
     let lines = if rows.height > 1 { wrap(&text, rows.width.into()) } else { vec![text.as_str()] };
     for (row, line) in rows.rows().zip(lines) {
@@ -243,7 +243,7 @@ fn draw_ban(ctx: &mut RenderContext<'_>, table: &Table, position: usize, ban: &B
 
 fn draw_role(ctx: &mut RenderContext<'_>, area: Rect, node: Option<&Node>) {
     let is_adversary = node.is_some_and(|node| node.adversary.is_some());
-    let (role, style) = if is_adversary { ("adversary", ctx.theme.bad) } else { ("honest", ctx.theme.label) };
+    let (role, style) = if is_adversary { ("attacker", ctx.theme.bad) } else { ("honest", ctx.theme.label) };
     ctx.line(area).put(role, style);
 }
 

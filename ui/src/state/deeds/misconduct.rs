@@ -9,7 +9,7 @@ pub(super) fn progress(snapshot: &Snapshot, node: &Node, how: Misconduct) -> Pro
     Progress::ongoing(Tone::Hostile, text)
 }
 
-/// `. n4 has banned it, and n2 rates it -35: sent too many unsolicited messages`
+/// `. n4 has banned it, and n2 rates it -35: sent spam`
 fn reaction(snapshot: &Snapshot, culprit: &Node) -> String {
     let mut banned_by = Vec::new();
     let mut reason = None;
@@ -40,7 +40,7 @@ fn reaction(snapshot: &Snapshot, culprit: &Node) -> String {
         return ", but has no peers".to_owned();
     }
 
-    match reason.or_else(|| lowest?.1.worst_penalty()) {
+    match reason.or_else(|| lowest?.1.worst_penalty()).map(format::offense) {
         Some(reason) => format!(". {}: {reason}", verdicts.join(", and ")),
         None => format!(". {}", verdicts.join(", and ")),
     }

@@ -130,8 +130,8 @@ fn draw_share(ctx: &mut RenderContext<'_>, area: Rect, figure: StageFigure, part
 /// The name of the only adversary, or that of their group.
 fn adversaries<'a>(ctx: &RenderContext<'a>) -> &'a str {
     let mut all = ctx.snapshot.nodes.iter().filter(|node| node.adversary.is_some());
-    let Some(first) = all.next() else { return "adversaries" };
-    first.group.as_deref().filter(|group| all.all(|node| node.group.as_deref() == Some(group))).unwrap_or("adversaries")
+    let Some(first) = all.next() else { return "attackers" };
+    first.group.as_deref().filter(|group| all.all(|node| node.group.as_deref() == Some(group))).unwrap_or("attackers")
 }
 
 fn content(ctx: &RenderContext<'_>, stage: &Stage, node: Option<&Node>, figure: StageFigure) -> Content {
