@@ -133,7 +133,7 @@ fn lost_reputation_is_added_up_beyond_its_list() {
             Event::Reputation { connection: ConnectionId(1), peer: id(1), delta: -100, value: -100 * penalty, reason },
         );
     }
-    assert_problem(&run.snapshot(200), &format!("n1 lost {count} reputation"));
+    assert_problem(&run.snapshot(200), &format!("({count} points at"));
     assert_problem(&run.snapshot(200), &format!("({count} times)"));
 }
 
@@ -204,7 +204,7 @@ fn fork_keeps_its_start_depth_and_work_beyond_the_listed_blocks() {
         let snapshot = fork(2, length).snapshot((length + 20) * 1_000);
         assert_eq!(snapshot.fork().unwrap().since, 5);
         assert_eq!(snapshot.branch_work(snapshot.chain.last().unwrap()), Some(length * 100));
-        assert_problem(&snapshot, &format!(", {length} blocks deep"));
+        assert_problem(&snapshot, &format!("with the others on block {}", crate::values::format::exact(5 + length)));
     }
 }
 
@@ -235,7 +235,7 @@ fn blocks_with_the_same_short_id_are_told_apart() {
     let mut run = Run::new(2);
     run.tip(0, 0, 1, 1);
     run.event(0, 1, Event::TipChanged { id: twin, height: 1, balance: 0, transactions: 0 });
-    assert_problem(&run.snapshot(20_000), "fork since block 0");
+    assert_problem(&run.snapshot(20_000), "disagrees with the others on block 1");
 }
 
 #[test]

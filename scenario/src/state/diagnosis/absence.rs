@@ -1,7 +1,7 @@
 //! Nodes that don't run or don't answer, and the chain that halts without them.
 
 use super::finding::Finding;
-use crate::state::model::{FaultKind, Node, NodeState, Peer, RunKind, Snapshot};
+use crate::state::model::{FaultKind, Node, NodeState, Peer, RunKind, Severity, Snapshot};
 use std::time::Duration;
 
 /// The peers of a process that has ended have lost their connections after this time, and have received its last messages.
@@ -27,6 +27,13 @@ pub(super) fn is_unreachable(snapshot: &Snapshot, node: &Node) -> bool {
 fn connections_to<'a>(snapshot: &'a Snapshot, node: &'a Node) -> impl Iterator<Item = &'a Peer> {
     let peers = snapshot.nodes.iter().flat_map(|other| &other.peers);
     peers.filter(|peer| peer.node == Some(node.index) || peer.address == node.name)
+}
+
+/// The node's start, or the end of its last sleep, freeze or silence. Those are the only warnings that have a length.
+pub(super) fn awake_since(node: &Node) -> Duration {
+    let troubles = node.record.iter().flat_map(|record| &record.troubles);
+    let absences = troubles.filter(|trouble| trouble.severity == Severity::Warning && trouble.from < trouble.until);
+    absences.map(|absence| absence.until).fold(node.started_at, Duration::max)
 }
 
 impl Snapshot {

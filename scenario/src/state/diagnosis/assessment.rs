@@ -2,11 +2,12 @@
 
 use super::complaints::Complaints;
 use super::condition::{is_eclipsed, own_condition};
-use super::{Assessment, Cause, Condition, LinkTrouble, ProblemGroup, Status, Survey, describe_sync, groups, status};
+use super::{Assessment, Cause, Condition, LinkTrouble, ProblemGroup, Status, Survey, WARM_UP, describe_sync, groups, status};
 use crate::state::model::{Link, LinkEnd, Node, Problem, Snapshot};
 use rumormill_node::shared_sort::SharedSort;
 use rumormill_node::small_map::SmallMap;
 use std::cmp::Reverse;
+use std::time::Duration;
 
 pub(crate) struct Diagnosis {
     pub assessment: Assessment,
@@ -16,7 +17,8 @@ pub(crate) struct Diagnosis {
     pub causes: Vec<Cause>,
 }
 
-pub(crate) fn examine(snapshot: &Snapshot) -> Diagnosis {
+/// `since_action` is the time since a fault has last begun or ended, if that is known.
+pub(crate) fn examine(snapshot: &Snapshot, since_action: Option<Duration>) -> Diagnosis {
     let survey = Survey::new(snapshot);
     let findings = survey.findings();
     let problems: Vec<Problem> = findings.iter().map(|finding| finding.problem(snapshot)).collect();
@@ -24,8 +26,12 @@ pub(crate) fn examine(snapshot: &Snapshot) -> Diagnosis {
 
     let mut assessment = Assessment { links: survey.links.troubles(), ..Assessment::default() };
     assessment.rank_nodes(&survey);
-    for group in groups.iter().filter(|group| !group.cause.is_intended(snapshot)) {
-        assessment.problems.push(group.problem(snapshot));
+    let is_settling = since_action.is_some_and(|time| time < WARM_UP);
+    for group in &groups {
+        let is_expected = group.cause.is_intended(snapshot) || is_settling && group.cause.is_aftermath();
+        if !is_expected {
+            assessment.problems.push(group.problem(snapshot));
+        }
     }
     assessment.problems.shared_sort_by_key(|group| Reverse(group.problem.severity));
 
@@ -45,8 +51,8 @@ fn ungrouped(problem: &Problem) -> ProblemGroup {
 impl Assessment {
     /// If a program has put problems of its own into the snapshot, they are listed as they are.
     pub fn new(snapshot: &Snapshot) -> Self {
-        let Diagnosis { mut assessment, problems, .. } = examine(snapshot);
-        if !snapshot.problems.is_empty() && snapshot.problems != problems {
+        let Diagnosis { mut assessment, problems, .. } = examine(snapshot, None);
+        if snapshot.problems != problems {
             assessment.problems = snapshot.problems.iter().map(ungrouped).collect();
         }
         assessment

@@ -1,6 +1,7 @@
 //! Tells how fast the chain grows at present.
 
-use crate::state::model::{BlockPlace, ChainBlock, Node, Severity, Snapshot};
+use super::absence::awake_since;
+use crate::state::model::{BlockPlace, ChainBlock, Snapshot};
 use std::time::Duration;
 
 /// Blocks over which the time between them is averaged.
@@ -49,17 +50,10 @@ fn mining_time(snapshot: &Snapshot) -> Option<Duration> {
     Some(snapshot.clock.elapsed.saturating_sub(awake_since(first)))
 }
 
-/// The node's start, or the end of its last sleep, freeze or silence. Those are the only warnings that have a length.
-fn awake_since(node: &Node) -> Duration {
-    let troubles = node.record.iter().flat_map(|record| &record.troubles);
-    let absences = troubles.filter(|trouble| trouble.severity == Severity::Warning && trouble.from < trouble.until);
-    absences.map(|absence| absence.until).fold(node.started_at, Duration::max)
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::state::model::{Clock, Mining, NodeState, TrackRecord, Trouble};
+    use crate::state::model::{Clock, Mining, Node, NodeState, Severity, TrackRecord, Trouble};
 
     const SECOND: Duration = Duration::from_secs(1);
 

@@ -223,6 +223,12 @@ impl<'a> Finding<'a> {
         }
     }
 
+    /// Whether it is normal for nodes that find each other again after a fault.
+    pub(super) const fn is_aftermath(&self) -> bool {
+        use Finding::{BadLink, BadLinks, Fork, Lagging, NoPeers, Split};
+        matches!(self, NoPeers(..) | Split(..) | Fork(_) | Lagging(_) | BadLink(_) | BadLinks(..))
+    }
+
     /// Whether the user has asked for it, with a command or a preset.
     pub(super) fn is_intended(&self, snapshot: &'a Snapshot) -> bool {
         let is_experiment = snapshot.kind == RunKind::Experiment;

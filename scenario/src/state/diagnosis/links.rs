@@ -4,6 +4,7 @@
 //! other end, a ban, or a fault that cuts it.
 
 use super::LinkTrouble;
+use super::absence::awake_since;
 use super::finding::Finding;
 use crate::state::model::{BrokenLink, Link, LinkEnd, Node, Peer, Snapshot};
 use rumormill_node::chain::NodeId;
@@ -178,10 +179,10 @@ fn is_open_to(snapshot: &Snapshot, node: &Node, other: u32) -> bool {
 }
 
 fn is_explained(snapshot: &Snapshot, node: &Node, broken: &BrokenLink) -> bool {
-    let Some(other) = broken.node else { return false };
-    // The connection to its last run can outlive the start of the next one.
-    let has_restarted = snapshot.node(other).is_some_and(|other| broken.at <= other.started_at.saturating_add(SILENCE));
-    has_restarted || !is_open_to(snapshot, node, other)
+    let other = broken.node.and_then(|index| snapshot.node(index));
+    // The connections from before a restart or a freeze break only after it.
+    let was_away = other.into_iter().chain([node]).any(|end| broken.at <= awake_since(end).saturating_add(SILENCE));
+    was_away || broken.node.is_some_and(|other| !is_open_to(snapshot, node, other))
 }
 
 impl Snapshot {
@@ -241,6 +242,13 @@ mod tests {
         assert_eq!(trouble(&mut run, 32_000), None);
         run.started(33_000, 1, 0);
         assert_eq!(trouble(&mut run, 34_000), None);
+    }
+
+    #[test]
+    fn link_is_not_blamed_for_a_pause() {
+        let mut run = with_breaks(&[10, 20, 30]);
+        run.apply(30_000, RunEvent::Paused { node: 1, paused: false });
+        assert_eq!(trouble(&mut run, 31_000), None);
     }
 
     #[test]

@@ -68,7 +68,7 @@ const LISTED_REVERSALS: usize = 5;
 
 /// All problems as scripts get them, worst first.
 pub fn diagnose(snapshot: &Snapshot) -> Vec<Problem> {
-    examine(snapshot).problems
+    examine(snapshot, None).problems
 }
 
 /// A snapshot, with the facts about its network that several steps need.

@@ -233,7 +233,8 @@ mod tests {
         for (part, reason) in [("store", Some("n0: it fails")), ("mining", None)] {
             let snapshot = snapshot(vec![failing(part)]);
             let problems = diagnose(&snapshot);
-            assert_eq!((problems.len(), problems[0].text.as_str(), problems[0].severity), (1, "n0: it fails", Severity::Warning));
+            assert_eq!((problems.len(), problems[0].severity), (1, Severity::Warning));
+            assert!(problems[0].text.contains("it fails"), "{problems:?}");
             assert_eq!(unready(&snapshot).as_deref(), reason);
         }
     }

@@ -70,7 +70,8 @@ impl Finding<'_> {
                 .advice("Check the way to its RPC port"),
             Self::Silent(ref nodes) => {
                 let time = time_since(snapshot, nodes.iter().map(|node| node.state_since).max().unwrap_or_default());
-                say(format!("{} answered for {time}", who(nodes, "hasn't", "haven't"))).detail(reason(nodes[0]))
+                let words = say(format!("{} answered for {time}", who(nodes, "hasn't", "haven't")));
+                if Reason::of(reason(nodes[0])) == Reason::NoAnswer { words } else { words.detail(reason(nodes[0])) }
             }
             Self::Paused(_) => say(format!("{name} is paused")),
             Self::SameKey(first, _) => say(format!("{} and {name} have the same key", first.name)).advice(OWN_KEY),
@@ -124,7 +125,7 @@ impl Finding<'_> {
                 let ban = bans[0].1;
                 let why = Reason::of(&ban.reason).clause();
                 say(format!("{} banned {}{why}", who(&nodes, "has", "have"), banned(snapshot, ban)))
-                    .detail(&ban.reason)
+                    .detail(if why.is_empty() { &ban.reason } else { "" })
                     .advice(&format!("The ban ends in {}", time_left(snapshot, ban)))
                     .remedy(Remedy::ShowPeers)
             }
@@ -196,6 +197,9 @@ fn no_peers(snapshot: &Snapshot, node: &Node, why: Isolation<'_>) -> Words {
         Isolation::NoAddress => say(alone).advice("Connect to it from another node, or start it with an address"),
         Isolation::Absent(peer, reason) if snapshot.is_single() && Reason::of(reason) == Reason::NoAnswer => {
             say(format!("Can't reach {}", peer.address)).detail(&format!("{reason}, so {alone}")).advice("Is that node running?")
+        }
+        Isolation::Absent(peer, reason) if Reason::of(reason) == Reason::Stopped => {
+            say(format!("{alone} since {} shut down", peer.name))
         }
         Isolation::Absent(peer, reason) => say(alone).detail(&format!("{}: {reason}", peer.name)),
         Isolation::Unknown => say(alone).remedy(Remedy::ShowLog),

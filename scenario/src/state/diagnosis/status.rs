@@ -188,7 +188,7 @@ fn without_topics(snapshot: &Snapshot, assessment: &Assessment) -> Status {
 
 /// The health of the network in a few words, such as `DEGRADED 1 down, 2 behind`. Nodes that start or synchronize are healthy.
 pub fn health(snapshot: &Snapshot) -> (Option<Severity>, String) {
-    examine(snapshot).assessment.health
+    examine(snapshot, None).assessment.health
 }
 
 /// Unlike the status, it also counts the `problems` that only scripts get.

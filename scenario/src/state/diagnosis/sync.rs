@@ -217,8 +217,8 @@ mod tests {
     #[test]
     fn node_that_cannot_follow_most_peers_names_the_remedy() {
         for (peers, remedy) in [
-            (&[FROM_THE_FUTURE, FROM_THE_FUTURE, GOOD][..], "Correct the clock"),
-            (&[AHEAD, FROM_THE_FUTURE], "Correct the clock"),
+            (&[FROM_THE_FUTURE, FROM_THE_FUTURE, GOOD][..], "Check the time"),
+            (&[AHEAD, FROM_THE_FUTURE], "Check the time"),
             (&[HEAVIER_RIVAL], "final"),
         ] {
             let (status, reason) = judge(peers);

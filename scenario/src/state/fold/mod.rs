@@ -52,6 +52,8 @@ pub(crate) struct Fold {
     revision: u64,
     /// When a node last slept or was frozen. Unless they are watched, all nodes do that together.
     last_absence: Option<Range<RunTime>>,
+    /// When a fault last stopped pausing each node.
+    pub resumed_at: BTreeMap<u32, RunTime>,
 
     kind: RunKind,
     /// The run time zero.

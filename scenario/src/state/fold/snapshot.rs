@@ -1,8 +1,8 @@
 //! Fills a snapshot from the topics.
 
 use super::{Fold, NodeTopics, goal};
-use crate::state::limits::{REPORT_GAP, TRAFFIC_SAMPLES};
-use crate::state::model::{BlockPlace, Node, RunKind, Severity, Snapshot, TrackRecord, Trouble};
+use crate::state::limits::{REPORT_GAP, SAME_MOMENT, TRAFFIC_SAMPLES};
+use crate::state::model::{BlockPlace, BrokenLink, Node, RunKind, Severity, Snapshot, TrackRecord, Trouble};
 use crate::state::topics::bounded::push_bounded;
 use crate::state::topics::journal::CRASHES;
 use crate::state::topics::time::RunTime;
@@ -52,6 +52,7 @@ impl Fold {
             let mut node = Node { index, name, is_unnamed: self.names.is_unnamed(index), ..Node::default() };
             topics.fill(&mut node, now, goal(ends.get(&index), best));
             topics.breaks.fill(&mut node, now, &self.names);
+            node.broken_links.retain(|broken| !self.is_due_to_pause(index, broken));
             node.outdated_since = self.outdated_since(topics, &node, now).map(RunTime::output);
             if self.kind != RunKind::Watch {
                 node.record = if node.is_running() { self.record_of_absence() } else { None };
@@ -65,6 +66,12 @@ impl Fold {
             nodes.push(node);
         }
         nodes
+    }
+
+    /// A node that resumes first finds all the connections that its peers have given up meanwhile.
+    fn is_due_to_pause(&self, node: u32, broken: &BrokenLink) -> bool {
+        let mut resumptions = broken.node.into_iter().chain([node]).filter_map(|end| self.resumed_at.get(&end));
+        resumptions.any(|at| broken.at <= at.output().saturating_add(SAME_MOMENT))
     }
 
     fn record_of_absence(&self) -> Option<TrackRecord> {

@@ -162,7 +162,7 @@ fn unknown_speed_is_not_called_zero() {
     run.sync(0, 0, SyncPhase::Blocks, 0, 9_000);
     let snapshot = run.snapshot(1_000);
     let texts: Vec<&str> = snapshot.problems.iter().map(|problem| problem.text.as_str()).collect();
-    assert!(texts.iter().any(|text| text.ends_with("blocks missing, speed not known yet")), "{texts:?}");
+    assert!(texts.iter().any(|text| text.ends_with("blocks to go")), "{texts:?}");
 }
 
 #[test]

@@ -1,4 +1,4 @@
-//! Recognizes the reasons that journals, histories and recordings store only as text. No other code looks into those texts.
+//! Recognizes the reasons that journals, histories and recordings store only as text.
 
 use rumormill_node::proto::{DialError, DisconnectReason, Misbehavior};
 use rumormill_node::wire::GoodbyeReason;
@@ -27,7 +27,6 @@ static KNOWN: LazyLock<Vec<(String, Reason)>> = LazyLock::new(|| {
         (Reason::STOPPED.to_owned(), Reason::Stopped),
         (Reason::SHUT_DOWN.to_owned(), Reason::Stopped),
         (DialError::Refused.to_string(), Reason::NoAnswer),
-        (DialError::TimedOut.to_string(), Reason::NoAnswer),
         (DisconnectReason::Goodbye(GoodbyeReason::Reputation).to_string(), Reason::Rejected),
         (DisconnectReason::Goodbye(GoodbyeReason::Banned).to_string(), Reason::Rejected),
     ];
@@ -42,7 +41,7 @@ static KNOWN: LazyLock<Vec<(String, Reason)>> = LazyLock::new(|| {
 pub(crate) enum Reason {
     /// A node or a peer has shut down in order.
     Stopped,
-    /// Nobody has answered a dial or a ping.
+    /// Nobody has answered a dial, a ping or a watcher.
     NoAnswer,
     /// The peer has broken a rule.
     Offense(&'static str),
@@ -61,7 +60,7 @@ impl Reason {
     pub(crate) fn of(stored: &str) -> Self {
         match KNOWN.iter().find(|(text, _)| text == stored) {
             Some((_, reason)) => *reason,
-            None if stored.starts_with("no pong within") => Self::NoAnswer,
+            None if stored.starts_with("no pong within") || stored.starts_with("no answer") => Self::NoAnswer,
             None if stored.starts_with("duplicate node key") => Self::SameKey,
             None => Self::Other,
         }

@@ -193,6 +193,9 @@ impl RunState {
         self.fold.advance(self.fold.run_time(now));
         if let Some(node) = self.fold.node_mut(index) {
             node.lifecycle.set_paused(is_paused);
+            if !is_paused {
+                self.fold.resumed_at.insert(index, self.fold.run_time(now));
+            }
         }
         self.log(now, LogLevel::Warn, Some(index), "node", if is_paused { "paused" } else { "resumed" });
     }

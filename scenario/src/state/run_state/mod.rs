@@ -228,7 +228,7 @@ impl RunState {
         snapshot.relays = feed::with_reorgs(relays, &snapshot.reorgs, &self.fold.names);
         self.events.fill(setting(&self.base, &self.fold), &mut snapshot);
 
-        let diagnosis = examine(&snapshot);
+        let diagnosis = examine(&snapshot, self.events.last_action().map(|at| now.since(at)));
         self.history.observe(&snapshot, &diagnosis.assessment, diagnosis.causes, now);
         self.assessment = Arc::new(diagnosis.assessment);
         snapshot.problems = diagnosis.problems;

@@ -136,6 +136,7 @@ fn actions_in_the_readme() {
 #[test]
 fn further_actions() {
     act("kill-and-undo", &[("Kill", 10), ("Undo", 20)]);
+    act("pause", &[("Pause", 45)]);
     act("double-spend", &[("Double-spend", 60)]);
 }
 

@@ -243,7 +243,7 @@ fn long_problem_is_one_key_away_on_narrow_screens() {
     // Half of a hint does not help.
     let mut app = app_of("Press u to undo it, or wait until it ends by itself");
     let shown = text(&drawn(&mut app, 80, 24));
-    assert!(shown.contains("E remedy\n") && !shown.contains("Press u"), "{shown}");
+    assert!(shown.contains("E details\n") && !shown.contains("Press u"), "{shown}");
     press(&mut app, "E");
     assert!(text(&drawn(&mut app, 80, 24)).contains("or wait until it ends by itself"));
 }

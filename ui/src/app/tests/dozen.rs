@@ -233,7 +233,7 @@ fn node_that_others_complain_about_says_so_on_its_own_page() {
     let mut app = showing(run.run_snapshot(2_000));
     press(&mut app, "g\n");
     let page = screen(&mut app, (130, 40));
-    assert!(page.lines().nth(2).unwrap().contains("penalized by node1: sent too many"), "{page}");
+    assert!(page.lines().nth(2).unwrap().contains("penalized by node1 for spamming"), "{page}");
 }
 
 #[test]

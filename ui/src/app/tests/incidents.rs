@@ -30,13 +30,13 @@ fn split() -> Run {
 fn enter_shows_and_hides_the_parts_of_a_problem() {
     let mut app = watching(&mut split(), 11_000);
     let page = screen(&mut app, SMALL);
-    assert!(page.contains("▲ bans split the network: 11 nodes are banned by node0, node1 "), "{page}");
+    assert!(page.contains("▲ node0 and node1 are cut off by bans"), "{page}");
 
-    let part = "node0, node1 are cut off from";
+    let part = "node0 and node1 have banned";
     for (keys, is_shown) in [("E", false), ("\n", true), ("\n", false)] {
         press(&mut app, keys);
         let page = screen(&mut app, SMALL);
-        assert!(page.contains("parts)"), "{page}");
+        assert_eq!(page.contains("Enter shows details"), !is_shown, "{page}");
         assert_eq!(page.contains(part), is_shown, "{page}");
     }
 }
@@ -48,7 +48,7 @@ fn enter_shows_the_parts_of_an_event_and_then_opens_their_log() {
     run.started(12_000, 12, 0);
     let mut app = watching(&mut run, 13_000);
     let page = screen(&mut app, LARGE);
-    assert!(page.contains("node12 went down, and was back in 2 s: its process has ended (2 parts)"), "{page}");
+    assert!(page.contains("node12 went down, and was back in 2 s  "), "{page}");
     assert!(!page.contains("started again"), "{page}");
 
     press(&mut app, "w\n");

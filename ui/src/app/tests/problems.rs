@@ -12,7 +12,10 @@ fn line(app: &mut App) -> String {
 fn line_names_keys_only_while_they_apply_to_its_node() {
     let mut app = app();
     let elsewhere = line(&mut app);
-    assert!(elsewhere.contains("n2 down") && !elsewhere.contains("Press r") && elsewhere.ends_with(" problems"), "{elsewhere}");
+    assert!(
+        elsewhere.contains("n2 is down") && !elsewhere.contains("Press r") && elsewhere.ends_with(" problems"),
+        "{elsewhere}"
+    );
     press(&mut app, "jj");
     assert!(line(&mut app).contains("Press r to restart it"));
     press(&mut app, "6");
@@ -26,8 +29,8 @@ fn keys_in_the_list_apply_to_the_node_of_the_problem() {
     assert!(page(&mut app).contains("Press r to restart it"));
     assert_eq!(press(&mut app, "r"), Some(HostCommand::inject(Fault::Restart(2.into()), None)));
 
-    let ban = app.ui.snapshot.problems.iter().position(|problem| problem.text.contains("banned by n3")).unwrap();
-    assert!(app.ui.snapshot.problems[ban].keys.starts_with("Press 3 "));
+    let ban = app.ui.summary.assessment.problems().iter().position(|it| it.headline.contains("n3 has banned")).unwrap();
+    assert!(app.ui.summary.assessment.problems()[ban].problem.keys.starts_with("Press 3 "));
     press(&mut app, &format!("E{}3", "j".repeat(ban)));
     assert!(page(&mut app).contains("Peers of n3") && page(&mut app).contains("banned for another"));
 }

@@ -196,7 +196,8 @@ fn of_return(snapshot: &Snapshot, assessment: &Assessment, node: &Node, event: &
         return Progress::outcome(Tone::Good, format!("{name} {event}, and is back in sync with {connected}"));
     }
 
-    let text = format!("{name} {event}, and has {connected}: {}", assessment.condition(node).word());
+    let state = if peers == 0 { "has no peers yet" } else { "isn't in sync yet" };
+    let text = format!("{name} {event}, but {state}");
     Progress { is_outcome: snapshot.clock.elapsed >= since + SETTLING, ..Progress::ongoing(Tone::Busy, text) }
 }
 

@@ -9,15 +9,13 @@ pub(super) fn progress(snapshot: &Snapshot, node: &Node, how: Misconduct) -> Pro
     Progress::ongoing(Tone::Hostile, text)
 }
 
-/// `. n4 has banned it, and n2 rates it -35: sent spam`
+/// `. n4 has banned it, and n2 rates it -35`
 fn reaction(snapshot: &Snapshot, culprit: &Node) -> String {
     let mut banned_by = Vec::new();
-    let mut reason = None;
     let mut lowest: Option<(&Node, &Peer)> = None;
     for judge in snapshot.nodes.iter().filter(|judge| judge.is_running()) {
-        if let Some(ban) = judge.bans.iter().find(|ban| ban.id == culprit.id && !ban.is_by_user) {
+        if judge.bans.iter().any(|ban| ban.id == culprit.id && !ban.is_by_user) {
             banned_by.push(judge.name.as_str());
-            reason = Some(ban.reason.as_str());
         } else if let Some(peer) = latest_view(judge, culprit)
             && lowest.is_none_or(|(_, lowest)| peer.reputation < lowest.reputation)
         {
@@ -39,11 +37,7 @@ fn reaction(snapshot: &Snapshot, culprit: &Node) -> String {
     if verdicts.is_empty() {
         return ", but has no peers".to_owned();
     }
-
-    match reason.or_else(|| lowest?.1.worst_penalty()).map(format::offense) {
-        Some(reason) => format!(". {}: {reason}", verdicts.join(", and ")),
-        None => format!(". {}", verdicts.join(", and ")),
-    }
+    format!(". {}", verdicts.join(", and "))
 }
 
 /// How a node sees another one, or last saw it. A poor reputation ends the connection long before it leads to a ban.

@@ -10,6 +10,7 @@
 //! | The network splits | The bans and the drops between its sides |
 //! | The split ends | The links that return, and the bans that end |
 //! | The links of one node are bad | Their drops and returns, its penalties and its reorgs |
+//! | A node sleeps, is frozen or doesn't answer for a while | The links that it loses meanwhile, and their returns |
 //! | A peer that isn't observed shuts down and is back within [`RESTART`] | Those two |
 
 mod sanctions;
@@ -166,6 +167,7 @@ pub(crate) fn episodes(mut reports: Vec<Report>, actions: &[Action], names: &Nam
             _ => grouping.period(period, None, [Vec::new(), Vec::new()]),
         }
     }
+    grouping.freezes();
     grouping.restarts_of_peers();
 
     let mut episodes = grouping.episodes;
@@ -180,6 +182,13 @@ const fn ends_or_starts_run(what: &Happening) -> bool {
 
 const fn ends_link(what: &Happening) -> bool {
     matches!(what, Happening::Left { .. } | Happening::Banned { .. })
+}
+
+const fn time_away(what: &Happening) -> Option<Duration> {
+    match *what {
+        Happening::Frozen { time } | Happening::Slept { time } | Happening::Silent { time: Some(time) } => Some(time),
+        _ => None,
+    }
 }
 
 fn is_within(time: Time, from: Time, length: Duration) -> bool {
@@ -208,6 +217,10 @@ impl Grouping {
         parts.extend(self.take(&mut |loose| {
             let is_effect = match loose.what() {
                 Happening::Joined { .. } | Happening::Unbanned { .. } => (action.at..action.at + REJOINING).contains(&loose.at()),
+                // The peers of a paused node give up on it one by one.
+                Happening::Left { reason, .. } if Reason::of(reason) == Reason::NoAnswer => {
+                    (action.at..action.at + REJOINING).contains(&loose.at())
+                }
                 Happening::Left { .. } => (action.at..action.at + SAME_MOMENT).contains(&loose.at()),
                 Happening::Downloaded { .. } => is_within(loose.at(), action.at, SAME_LOSS),
                 _ => false,
@@ -359,6 +372,22 @@ impl Grouping {
             is_effect && loose.involves(node) && is_meanwhile
         });
         self.period(period, (began < period.began).then_some(began), [during, Vec::new()]);
+    }
+
+    fn freezes(&mut self) {
+        for lead in self.take(&mut |loose| time_away(loose.what()).is_some()) {
+            let length = time_away(&lead.incident.what).unwrap_or_default();
+            let mut parts = self.take(&mut |loose| {
+                let aftermath = match loose.what() {
+                    Happening::Left { .. } => SAME_MOMENT,
+                    Happening::Joined { .. } if loose.report.comeback != Comeback::None => SAME_LOSS,
+                    _ => return false,
+                };
+                loose.involves(lead.node) && is_within(loose.at(), lead.incident.at, length.saturating_add(aftermath))
+            });
+            parts.push(lead.clone());
+            self.episodes.push(Episode { lead: Lead::Report(lead), parts });
+        }
     }
 
     fn restarts_of_peers(&mut self) {

@@ -6,7 +6,7 @@ use crate::state::limits::{ACTIONS, GROUPED_REPORTS};
 use crate::state::model::{Direction, EventGroup, RunKind, RunSnapshot, Severity, Snapshot};
 use crate::state::{Happening, Incident, RunEvent};
 use crate::testing::run::{Run, block, id};
-use rumormill_node::proto::{BanReason, ConnectionId, DisconnectReason, Event, PeerTraffic, Time};
+use rumormill_node::proto::{BanReason, ConnectionId, DialError, DisconnectReason, Event, PeerTraffic, Time};
 use rumormill_node::wire::GoodbyeReason;
 use std::time::Duration;
 
@@ -335,4 +335,33 @@ fn repeated_action_is_counted_as_far_as_it_is_remembered() {
         run.apply(second * 1_000, RunEvent::fault(format!("fault #{second}: pause n1")));
     }
     assert_eq!(texts(&mut run, 100_000), ["You paused n1 (96 times in 1m 35s)"]);
+}
+
+#[test]
+fn nodes_get_five_seconds_to_find_each_other_after_a_fault() {
+    let mut run = Run::new(2);
+    run.apply(10_000, RunEvent::action(Some(1), "n1 is back".to_owned()));
+    for (millis, problems) in [(14_999, 0), (15_000, 2)] {
+        run.snapshot(millis);
+        assert_eq!(run.run_state.assessment().problems().len(), problems);
+    }
+}
+
+#[test]
+fn only_an_address_that_does_not_answer_may_have_no_node() {
+    let advice =
+        [(DialError::Refused, "Is that node running?"), (DialError::TimedOut, "Is that node running?"), (DialError::Full, "")];
+    for (reason, advice) in advice {
+        let mut run = Run::of_kind(RunKind::Node, &["ann"], 1_700_000_000);
+        run.started(0, 0, 0);
+        run.event(
+            100,
+            0,
+            Event::DialFailed { address: ([127, 0, 0, 1], 8_080).into(), reason, retry_in: Duration::from_secs(9) },
+        );
+
+        let snapshot = look(&mut run, 6_000);
+        assert_eq!(problems(&snapshot)[0].advice, advice);
+        assert_eq!(run.run_state.assessment().health.1, "DEGRADED no peers");
+    }
 }

@@ -76,7 +76,7 @@ fn assert_no_problems(snapshot: &Snapshot) {
 
 /// What the dashboard lists.
 fn headlines(snapshot: &Snapshot) -> Vec<String> {
-    Assessment::new(snapshot).problems().iter().map(|group| group.headline.clone()).collect()
+    examine(snapshot, None).assessment.problems().iter().map(|group| group.headline.clone()).collect()
 }
 
 #[test]
@@ -316,6 +316,7 @@ fn watcher_names_a_paused_download_and_not_how_long_it_has_seen_the_lag() {
     let node = &mut snapshot.nodes[1];
     node.state = NodeState::Lagging;
     node.lag = 6;
+    node.height = 94;
     assert!(problem(&snapshot).text.ends_with("n1 is 6 blocks behind"));
 
     snapshot.nodes[1].sync.phase = SyncPhase::Paused;

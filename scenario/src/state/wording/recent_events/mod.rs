@@ -62,6 +62,10 @@ impl RecentEvents {
         self.revision += 1;
     }
 
+    pub(crate) fn last_action(&self) -> Option<Time> {
+        Some(self.actions.last()?.at)
+    }
+
     /// The log line of a fault follows its action. Earlier versions have recorded only that line.
     pub(crate) fn add_fault(&mut self, setting: Setting<'_>, at: Time, line: &str) {
         if self.actions.last().is_none_or(|action| at.since(action.at) >= RESTART_GAP || self.is_fault(action)) {

@@ -59,7 +59,7 @@ pub(super) fn story(setting: Setting<'_>, time: Time, story: &Story) -> RecentEv
         Story::Found(Cause::Disk(_)) => format!("{who} was already failing to save its data"),
         Story::Ended(Cause::Disk(_)) => format!("{who} can save its data again"),
         Story::Began(Cause::Clock(_)) | Story::Found(Cause::Clock(_)) => {
-            format!("{who}'s clock was found to differ from its peers'")
+            format!("{who} noticed that its clock differs from its peers'")
         }
         Story::Ended(Cause::Clock(_)) => format!("{who}'s clock agrees with its peers' again"),
     };
@@ -237,7 +237,7 @@ fn in_general(report: &Report, number: Number) -> Option<String> {
         Happening::Slept { .. } => choose("slept, or its clock jumped", "slept, or their clocks jumped"),
         Happening::Silent { time: None } => "stopped answering",
         Happening::Silent { time: Some(_) } => "did not answer for a while",
-        Happening::Downloaded { .. } => "finished downloading blocks",
+        Happening::Downloaded { .. } => "caught up",
         Happening::Reorg { depth } => return Some(format!("dropped {depth} blocks in a reorg")),
         _ => return None,
     };

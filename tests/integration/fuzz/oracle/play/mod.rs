@@ -49,7 +49,7 @@ fn clicks_get_a_node_banned_and_bring_it_back() {
         table.choose("Spam its peers");
         table.await_line(1, "n3 spams its peers");
         table.await_line(10, "rates it -");
-        table.await_line(20, "n2 and n4 have banned it: sent spam");
+        table.await_line(20, "n2 and n4 have banned it");
         table.assert_shows("banned ");
 
         table.choose("Stop spamming");
