@@ -131,9 +131,11 @@ impl RunState {
             return;
         }
 
-        let mut text = wording::describe(event, &self.fold.names, &|connection| match node.connections.get(connection) {
-            Some(open) => open.name().to_owned(),
-            None => format!("connection {}", connection.0),
+        let mut text = wording::describe_repeatable(event, &self.fold.names).unwrap_or_else(|| {
+            wording::describe(event, &self.fold.names, &|connection| match node.connections.get(connection) {
+                Some(open) => open.name().to_owned(),
+                None => format!("connection {}", connection.0),
+            })
         });
         text.extend(self.routine.summary(index, event));
         let generated = if setting(&self.base, &self.fold).is_cluster { MAX_PAYMENT } else { MAX_SAMPLE_PAYMENT };

@@ -536,3 +536,15 @@ fn people_see_the_start_of_an_id_and_programs_the_same_name_as_ever() {
     let node = &state.snapshot(Time::default()).nodes[0];
     assert_eq!((&*node.name, node.stable_name()), ("07070707", "70707070"));
 }
+
+#[test]
+fn repeated_penalty_has_the_same_log_line() {
+    let mut run = Run::new(2);
+    run.connect(0, 0, 1, 1);
+    run.penalize(100, 0, 1, 1);
+
+    let snapshot = run.snapshot(200);
+    let [.., first, second] = &snapshot.logs[..] else { panic!("{:?}", snapshot.logs) };
+    assert!(first.text.starts_with("n1 lost 5"), "{first:?}");
+    assert_eq!(first.text, second.text);
+}

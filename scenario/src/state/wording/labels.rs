@@ -92,6 +92,23 @@ fn payment_level(status: &PaymentStatus, is_kept: bool, is_received: bool) -> Lo
     }
 }
 
+/// The line for the Logs view, if it differs from [`describe`]. That view counts equal lines, so these leave out what changes each time.
+pub(crate) fn describe_repeatable(event: &Event, names: &Names) -> Option<String> {
+    let line = match event {
+        Event::NewPeer { peer, address, agent, .. } => {
+            format!("new peer {} at {}: {}", names.peer(peer), address.ip(), split_agent(agent).0)
+        }
+        Event::Disconnected { peer, address, reason, query: false, .. } => {
+            format!("disconnected from {} ({}): {reason}", names.peer(peer), address.ip())
+        }
+        Event::Reputation { peer, delta: delta @ ..0, reason, .. } => {
+            format!("{} lost {} reputation: {reason}", names.peer(peer), hundredths(delta.saturating_neg()))
+        }
+        _ => return None,
+    };
+    Some(sanitize(&line))
+}
+
 /// Describes an event without the name of its node; empty for events without a [`level`]. `peer_name` returns the name of a
 /// connection's peer.
 pub fn describe(event: &Event, names: &Names, peer_name: &dyn Fn(ConnectionId) -> String) -> String {

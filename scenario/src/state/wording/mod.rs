@@ -22,6 +22,7 @@ mod sync_line;
 
 pub(super) use echoes::Echoes;
 pub use event_lines::{Format, LineTime, Lines, affects_lines};
+pub(super) use labels::describe_repeatable;
 pub use labels::{describe, level};
 pub(super) use recent_events::RecentEvents;
 pub use routine::Routine;
