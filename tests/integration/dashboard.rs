@@ -94,11 +94,11 @@ fn session_with_every_view_and_faults() {
 
     terminal.expect(":kill n2 1m\r", "✗ n2   down");
     terminal.expect(":restart n2\r", "● n2   in sync");
-    terminal.expect(":partition n0 n1 1h\r", " cuts off n0, n1");
+    terminal.expect(":partition n0 n1 1h\r", "You cut off n0 and n1");
     terminal.resize(24, 80);
     terminal.wait(TIMEOUT, "a smaller page", |screen| screen.contains("\n── Network "));
     // The answer to the key can give way to the outcome before it is drawn.
-    terminal.expect("u", "is over: ");
+    terminal.expect("u", "is over, ");
     // No shell resumes the process, so it continues.
     terminal.expect("\u{1a}2", "[2 Node]");
     terminal.press("q");
@@ -321,7 +321,7 @@ fn commands_reach_a_watched_node() {
     // The answer to the command gives way to its outcome, which may arrive in the same frame.
     terminal.press(&format!(":ban {id} 5m\r"));
     nodes.wait("the connection ends", |known| known[1].count("disconnected") > 0);
-    terminal.wait(TIMEOUT, "the ban", |screen| screen.contains("bob was banned: requested by"));
+    terminal.wait(TIMEOUT, "the ban", |screen| screen.contains("You had alice ban bob"));
     terminal.expect(":kill\r", "not available in this run");
     terminal.expect(":mining off\r", "alice isn't mining");
     terminal.expect("f", "Start mining");

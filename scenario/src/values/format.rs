@@ -258,7 +258,8 @@ pub fn short_id(id: &str) -> &str {
 }
 
 /// `alice, bob and carol`, or for more their number.
-pub(crate) fn enumerate(names: &[String], plural: &str) -> String {
+#[doc(hidden)]
+pub fn enumerate(names: &[String], plural: &str) -> String {
     match names {
         [name] => name.clone(),
         [first @ .., last] if first.len() <= 2 => format!("{} and {last}", first.join(", ")),

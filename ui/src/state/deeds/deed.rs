@@ -82,7 +82,7 @@ impl Deed {
             Self::Fault { number, line, ended_at } => {
                 if let Some(active) = listed(snapshot, *number) {
                     *line = Some(active.clone());
-                    return None;
+                    return of_fault(snapshot, active);
                 }
                 let since = *ended_at.get_or_insert(snapshot.clock.elapsed);
                 Some(of_recovery(snapshot, assessment, line.as_ref()?, since))
@@ -98,6 +98,19 @@ fn running(snapshot: &Snapshot, node: u32) -> Option<&Node> {
 /// The fault with this number, while it lasts.
 pub(super) fn listed(snapshot: &Snapshot, number: u32) -> Option<&FaultLine> {
     snapshot.faults.iter().find(|fault| fault.number == number)
+}
+
+/// `None` unless it takes nodes away for a limited time. The list of faults has the others, and leaves the line to any problem.
+fn of_fault(snapshot: &Snapshot, fault: &FaultLine) -> Option<Progress> {
+    let verb = match (fault.kind, fault.until) {
+        (FaultKind::Kill, Some(_)) => "killed",
+        (FaultKind::Pause, Some(_)) => "paused",
+        (FaultKind::Partition, Some(_)) if fault.nodes.len() < snapshot.nodes.len() => "cut off",
+        _ => return None,
+    };
+    let names: Vec<String> = fault.nodes.iter().map(|node| snapshot.node_name(*node).into_owned()).collect();
+    let text = format!("You {verb} {}", format::enumerate(&names, "nodes"));
+    Some(Progress::ongoing(Tone::Busy, text).during(Some(fault)))
 }
 
 /// Follows the network after a fault that ended at the time `since`.

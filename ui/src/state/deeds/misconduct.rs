@@ -15,7 +15,7 @@ fn reaction(snapshot: &Snapshot, culprit: &Node) -> String {
     let mut lowest: Option<(&Node, &Peer)> = None;
     for judge in snapshot.nodes.iter().filter(|judge| judge.is_running()) {
         if judge.bans.iter().any(|ban| ban.id == culprit.id && !ban.is_by_user) {
-            banned_by.push(judge.name.as_str());
+            banned_by.push(judge.name.clone());
         } else if let Some(peer) = latest_view(judge, culprit)
             && lowest.is_none_or(|(_, lowest)| peer.reputation < lowest.reputation)
         {
@@ -23,11 +23,10 @@ fn reaction(snapshot: &Snapshot, culprit: &Node) -> String {
         }
     }
 
-    let ban = match banned_by[..] {
+    let ban = match &banned_by[..] {
         [] => None,
         [only] => Some(format!("{only} has banned it")),
-        [first, second] => Some(format!("{first} and {second} have banned it")),
-        _ => Some(format!("{} nodes have banned it", format::exact(banned_by.len() as u64))),
+        several => Some(format!("{} have banned it", format::enumerate(several, "nodes"))),
     };
     let rating = lowest.map(|(judge, peer)| {
         let verb = if judge.peer(peer.connection).is_some() { "rates" } else { "last rated" };
