@@ -23,7 +23,7 @@ pub(crate) struct Sanction {
 fn sanction(Report { node, incident, .. }: &Report) -> Option<Sanction> {
     let (measure, peer, reason) = match &incident.what {
         Happening::Left { peer, reason, .. } => (Measure::Drop, peer, reason),
-        Happening::Banned { peer, reason, .. } => (Measure::Ban, peer, reason),
+        Happening::Banned { peer, reason, is_by_user: false } => (Measure::Ban, peer, reason),
         _ => return None,
     };
     let offense @ Reason::Offense(_) = Reason::of(reason) else { return None };

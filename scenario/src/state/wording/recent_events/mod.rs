@@ -39,6 +39,8 @@ pub(crate) struct RecentEvents {
     /// Its earlier ones, which are only folded.
     settled: Rows,
     actions: Vec<Action>,
+    /// The time of the latest one that came with a sentence of its own.
+    announced_at: Option<Time>,
     /// The log lines of those actions, which scripts get instead.
     faults: Vec<Arc<RecentEvent>>,
     /// Rises whenever one of those has changed.
@@ -59,6 +61,7 @@ struct Lists {
 impl RecentEvents {
     pub(crate) fn add_action(&mut self, at: Time, node: Option<u32>, sentence: &str) {
         push_bounded(&mut self.actions, Action { at, node, sentence: sentence.to_owned() }, ACTIONS);
+        self.announced_at = Some(at);
         self.revision += 1;
     }
 
@@ -68,15 +71,11 @@ impl RecentEvents {
 
     /// The log line of a fault follows its action. Earlier versions have recorded only that line.
     pub(crate) fn add_fault(&mut self, setting: Setting<'_>, at: Time, line: &str) {
-        if self.actions.last().is_none_or(|action| at.since(action.at) >= RESTART_GAP || self.is_fault(action)) {
-            self.add_action(at, None, line);
+        if self.announced_at.is_none_or(|announced| at.since(announced) >= RESTART_GAP) {
+            push_bounded(&mut self.actions, Action { at, node: None, sentence: line.to_owned() }, ACTIONS);
         }
         push_bounded(&mut self.faults, Arc::new(sentences::notice(setting, at, line)), ACTIONS);
         self.revision += 1;
-    }
-
-    fn is_fault(&self, action: &Action) -> bool {
-        self.faults.last().is_some_and(|fault| fault.text == action.sentence)
     }
 
     /// Lists an incident of a node that has no journal.
@@ -92,7 +91,8 @@ impl RecentEvents {
 
     /// Fills in the events of the run, and those of each watched node. The snapshot already has its nodes and reorgs.
     pub(crate) fn fill(&mut self, setting: Setting<'_>, snapshot: &mut Snapshot) {
-        let revision = Some(self.revision + setting.fold.revision() + snapshot.totals.reorgs);
+        // A history can bring any number of reorgs.
+        let revision = Some((self.revision + setting.fold.revision()).wrapping_add(snapshot.totals.reorgs));
         if self.for_scripts.revision != revision {
             let of_nodes = watched(setting).map(|node| (node, self.flat(setting.alone(), snapshot, Some(node)).into())).collect();
             self.for_scripts = Lists { revision, of_run: self.flat(setting, snapshot, None), of_nodes };
@@ -106,7 +106,7 @@ impl RecentEvents {
 
     /// The events as the dashboard lists them, for the snapshot that was filled last.
     pub(crate) fn past(&mut self, setting: Setting<'_>, snapshot: &Snapshot, history: &History) -> Past {
-        let revision = self.for_scripts.revision.map(|revision| revision + history.revision());
+        let revision = self.for_scripts.revision.map(|revision| revision.wrapping_add(history.revision()));
         if self.past_revision != revision {
             self.past_revision = revision;
             let all = episodes(self.reports(setting, None), &self.actions, &setting.fold.names, Some(history));
