@@ -177,6 +177,10 @@ impl Scale {
     }
 
     fn past(&mut self, past: &Past) {
+        for group in past.assessment.iter().flat_map(|assessment| assessment.problems()) {
+            self.list(std::slice::from_ref(group), TEXT);
+            self.list(&group.parts, TEXT);
+        }
         for groups in past.events_of_nodes.values().chain([&past.events]) {
             if self.row(groups) {
                 for group in groups.iter() {
