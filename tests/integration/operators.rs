@@ -135,7 +135,9 @@ fn watch_finds_nodes_and_tells_silence_from_an_end() {
     terminal.expect("", "carol crashed or was killed");
     terminal.expect("", "alice stopped answering");
     // A node takes a shorter pause for the delay of a busy machine.
-    terminal.wait(TIMEOUT, "a long silence", |screen| (7..60).any(|time| screen.contains(&format!(" down {time} s"))));
+    terminal.press("E");
+    terminal.wait(TIMEOUT, "a long silence", |screen| (9..60).any(|time| screen.contains(&format!("answered for {time} s"))));
+    terminal.press("E");
     signal(&alice, Signal::CONT);
     terminal.wait(TIMEOUT, "the cause", |screen| {
         screen.contains("alice was frozen for") && !screen.contains("alice stopped answering")

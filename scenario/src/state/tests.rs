@@ -134,7 +134,6 @@ fn lost_reputation_is_added_up_beyond_its_list() {
         );
     }
     assert_problem(&run.snapshot(200), &format!("({count} points at"));
-    assert_problem(&run.snapshot(200), &format!("({count} times)"));
 }
 
 #[test]

@@ -375,6 +375,9 @@ mod tests {
                 _ => {}
             }
         }
-        assert_eq!(texts, ["pause ben", "pause ben for 5s, manual", "fault #1 ended: pause ben"]);
+        assert_eq!(
+            texts,
+            ["You paused ben", "pause ben", "pause ben for 5s, manual", "ben is back", "fault #1 ended: pause ben"]
+        );
     }
 }

@@ -23,6 +23,16 @@ fn line_names_keys_only_while_they_apply_to_its_node() {
 }
 
 #[test]
+fn remedy_has_the_users_own_key_or_none() {
+    let mut app = app();
+    press(&mut app, "jj");
+    app.keys.set("restart", &["F5".parse().unwrap()]);
+    assert!(line(&mut app).contains("Press F5 to restart it"));
+    app.keys.set("restart", &[]);
+    assert!(!line(&mut app).contains("Press"));
+}
+
+#[test]
 fn keys_in_the_list_apply_to_the_node_of_the_problem() {
     let mut app = app();
     press(&mut app, "6E");
