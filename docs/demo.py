@@ -373,7 +373,7 @@ def record_demo(painter):
     terminal.press("\r")
     film(0.6)
     terminal.press("\r")
-    film_until("banned by", speed=3)
+    film_until("banned n3", speed=3)
     film(2)
     terminal.press("u")
     film(1.2)
