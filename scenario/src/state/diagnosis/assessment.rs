@@ -128,7 +128,8 @@ impl Assessment {
         let sync = describe_sync(snapshot, node);
         let text = match (condition, self.reason(node)) {
             (_, Some(reason)) => format!("{word} {reason}"),
-            (Condition::CutOff | Condition::Eclipsed | Condition::Failing, _) => format!("{word}, {sync}"),
+            (Condition::CutOff | Condition::Eclipsed, _) => format!("{word}, {sync}"),
+            (Condition::Failing, _) => format!("{sync}, but {word}"),
             _ => sync,
         };
         Status { severity: condition.severity(), text }

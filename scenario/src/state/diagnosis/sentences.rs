@@ -199,7 +199,7 @@ fn no_peers(snapshot: &Snapshot, node: &Node, why: Isolation<'_>) -> Words {
             say(format!("Can't reach {}", peer.address)).detail(&format!("{reason}, so {alone}")).advice("Is that node running?")
         }
         Isolation::Absent(peer, reason) if Reason::of(reason) == Reason::Stopped => {
-            say(format!("{alone} since {} shut down", peer.name))
+            say(format!("{alone}, because {} shut down", peer.name))
         }
         Isolation::Absent(peer, reason) => say(alone).detail(&format!("{}: {reason}", peer.name)),
         Isolation::Unknown => say(alone).remedy(Remedy::ShowLog),
@@ -211,7 +211,7 @@ fn odd_clock(name: &str, peers: &[&Peer]) -> Words {
     let lead = lead(peers[0].clock_offset.unwrap_or(0).saturating_neg());
     match peers {
         [only] => say(format!("{name}'s clock is {lead} {}'s", only.name)).advice("Check the time on both machines"),
-        _ => say(format!("{name}'s clock is {lead} its peers'")).advice(&format!("Check the time on {name}'s machine")),
+        _ => say(format!("{name}'s clock is {lead} the others")).advice(&format!("Check the time on {name}'s machine")),
     }
 }
 

@@ -121,6 +121,7 @@ fn of_recovery(snapshot: &Snapshot, assessment: &Assessment, fault: &FaultLine, 
     let is_outcome = is_well || snapshot.clock.elapsed >= since + SETTLING;
     let text = match fault.nodes[..] {
         [node] if is_well => format!("{} is back, and {}", snapshot.node_name(node), status.text),
+        [node] if snapshot.faults.is_empty() => format!("{} is back, but the nodes aren't in sync yet", snapshot.node_name(node)),
         _ if is_well => format!("The fault is over, and {}", status.text),
         _ => "The fault is over, but the nodes haven't recovered yet".to_owned(),
     };

@@ -59,9 +59,9 @@ pub(super) fn story(setting: Setting<'_>, time: Time, story: &Story) -> RecentEv
         Story::Found(Cause::Disk(_)) => format!("{who} was already failing to save its data"),
         Story::Ended(Cause::Disk(_)) => format!("{who} can save its data again"),
         Story::Began(Cause::Clock(_)) | Story::Found(Cause::Clock(_)) => {
-            format!("{who} noticed that its clock differs from its peers'")
+            format!("{who} noticed that its clock differs from the others")
         }
-        Story::Ended(Cause::Clock(_)) => format!("{who}'s clock agrees with its peers' again"),
+        Story::Ended(Cause::Clock(_)) => format!("{who}'s clock agrees with the others again"),
     };
     RecentEvent { severity: Some(severity), nodes, reporter, ..notice(setting, time, &text) }
 }
