@@ -4,7 +4,7 @@ use super::is_settled;
 use super::links::BadLink;
 use super::readiness::{is_harmless, needs_peers};
 use crate::state::model::{
-    AbsentPeer, Ban, ExpectationLine, FaultKind, Node, Obstacle, Payment, Peer, ProblemKind, RunKind, Severity, Snapshot, Subject,
+    AbsentPeer, Ban, ExpectationLine, FaultKind, Node, Obstacle, Payment, Peer, ProblemKind, Severity, Snapshot, Subject,
 };
 use crate::state::records::Reason;
 use rumormill_node::proto::Failure;
@@ -231,13 +231,14 @@ impl<'a> Finding<'a> {
 
     /// Whether the user has asked for it, with a command or a preset.
     pub(super) fn is_intended(&self, snapshot: &'a Snapshot) -> bool {
-        let is_experiment = snapshot.kind == RunKind::Experiment;
+        // Only a cluster has a seed. The members of a class act on their own.
+        let is_cluster = snapshot.seed.is_some();
         match self {
-            Self::Down(node) if is_experiment && node.reason.as_deref().map(Reason::of) == Some(Reason::Stopped) => true,
+            Self::Down(node) if is_cluster && node.reason.as_deref().map(Reason::of) == Some(Reason::Stopped) => true,
             Self::Down(node) => snapshot.active_fault(FaultKind::Kill, node.index).is_some(),
             Self::Paused(_) | Self::SyncPaused(_) => true,
             Self::Split(_, Some(Barrier::Fault)) | Self::NoPeers(_, Isolation::Barrier(Barrier::Fault)) => true,
-            Self::NoBlocks(_, Standstill::NoMiner) => is_experiment && !snapshot.is_driven_by_protocol(),
+            Self::NoBlocks(_, Standstill::NoMiner) => is_cluster && !snapshot.is_driven_by_protocol(),
             Self::Banned(bans) if are_users(bans) => true,
             _ => self.other_node(snapshot).is_some_and(|other| other.adversary.is_some()),
         }
