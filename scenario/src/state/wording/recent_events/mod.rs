@@ -154,7 +154,8 @@ impl RecentEvents {
 
 /// The nodes that have a list of their own.
 fn watched(setting: Setting<'_>) -> impl Iterator<Item = u32> {
-    setting.fold.journals().keys().copied().filter(move |_| !setting.is_single)
+    let nodes = if setting.is_single { Default::default() } else { setting.fold.journals().keys() };
+    nodes.copied()
 }
 
 fn in_full(setting: Setting<'_>, mut rows: Rows, reports: Vec<Report>) -> Vec<Arc<RecentEvent>> {

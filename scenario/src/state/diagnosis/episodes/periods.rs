@@ -1,0 +1,91 @@
+//! Tells when the cause of a problem began and ended, with the reports that belong to each.
+
+use super::{Grouping, Lead, Loose, REJOINING, Report, Story};
+use crate::state::diagnosis::history::{Cause, Period, RELAPSE};
+use crate::state::diagnosis::split::Sides;
+use crate::state::limits::{SAME_LOSS, SAME_MOMENT};
+use crate::state::records::Happening;
+use rumormill_node::proto::Time;
+
+/// What the nodes have reported about a period.
+#[derive(Default)]
+struct Evidence {
+    /// When it began, if their reports show that.
+    reported: Option<Time>,
+    during: Vec<Report>,
+    after: Vec<Report>,
+}
+
+const fn ends_link(what: &Happening) -> bool {
+    matches!(what, Happening::Left { .. } | Happening::Banned { .. })
+}
+
+impl Grouping {
+    pub(super) fn period(&mut self, period: &Period) {
+        let Evidence { reported, during, after } = match &period.cause {
+            Cause::Split(sides) | Cause::Partition(sides) => self.split(period, sides),
+            Cause::BadLinks(node) => self.bad_links(period, *node),
+            Cause::Disk(_) | Cause::Clock(_) => Evidence::default(),
+        };
+
+        let cause = period.cause.clone();
+        if let Cause::Partition(_) = cause {
+            self.add_to_action(period.began, during);
+            self.add_to_action(period.ended.unwrap_or(period.began), after);
+            return;
+        }
+
+        match reported {
+            None if period.was_underway => self.tell(period.began, Story::Found(cause.clone()), during),
+            _ => self.tell(reported.unwrap_or(period.began), Story::Began(cause.clone()), during),
+        }
+        if let Some(ended) = period.ended {
+            self.tell(ended, Story::Ended(cause), after);
+        }
+    }
+
+    /// Gives more parts to the last action before a time.
+    fn add_to_action(&mut self, time: Time, parts: Vec<Report>) {
+        let action = self.episodes.iter_mut().rfind(|it| matches!(it.lead, Lead::Story(at, Story::Action(_)) if at <= time));
+        if let Some(action) = action {
+            action.parts.extend(parts);
+        }
+    }
+
+    fn split(&mut self, period: &Period, sides: &Sides) -> Evidence {
+        // The links go one by one, and the last one makes the split. That may be long before a watcher finds it.
+        let last = self.loose.iter().rfind(|loose| loose.crosses(sides) && loose.at() <= period.began);
+        let reported = last.filter(|loose| ends_link(loose.what())).map(Loose::at);
+        let began = reported.unwrap_or(period.began);
+
+        let after = self.take(&mut |loose| {
+            let is_return = matches!(loose.what(), Happening::Joined { .. } | Happening::Unbanned { .. });
+            let is_in_time = period.ended.is_some_and(|ended| began <= loose.at() && loose.at() <= ended + REJOINING);
+            is_return && is_in_time && loose.crosses(sides)
+        });
+        let during = self.take(&mut |loose| {
+            let has_begun = began <= loose.at() || ends_link(loose.what()) && began <= loose.at() + REJOINING;
+            loose.crosses(sides) && has_begun && period.ended.is_none_or(|ended| loose.at() <= ended + SAME_MOMENT)
+        });
+        Evidence { reported, during, after }
+    }
+
+    fn bad_links(&mut self, period: &Period, node: u32) -> Evidence {
+        // The drops can begin long before there are enough of them, or before a watcher does.
+        let mut began = period.began;
+        for loose in self.loose.iter().rev().filter(|loose| loose.involves(node)) {
+            if matches!(loose.what(), Happening::Left { .. }) && began <= loose.at() + RELAPSE {
+                began = began.min(loose.at());
+            }
+        }
+
+        let during = self.take(&mut |loose| {
+            use Happening::{Joined, Left, Penalized, Reorg, Silent};
+            let is_effect = matches!(loose.what(), Left { .. } | Joined { .. } | Penalized { .. } | Reorg { .. } | Silent { .. });
+            let is_meanwhile =
+                began <= loose.at() + SAME_MOMENT && period.ended.is_none_or(|ended| loose.at() <= ended + SAME_LOSS);
+            is_effect && loose.involves(node) && is_meanwhile
+        });
+        Evidence { reported: (began < period.began).then_some(began), during, after: Vec::new() }
+    }
+}
