@@ -158,7 +158,7 @@ wait(lambda: is_shown("to-stage"), "the dashboard has no way back to the stage")
 press("x")
 wait(lambda: "Kill n0" in text("news"), "a screen reader does not announce a question")
 press("Enter")
-wait(lambda: "#2: kill n0" in text("text"), "keys do not kill a node")
+wait(lambda: "You killed n0" in text("text"), "keys do not kill a node")
 picture("fault")
 
 # What looks like a button on the dashboard is one, and the buttons of the page are those of the view.
