@@ -41,17 +41,17 @@ pub(super) enum Finding<'a> {
     Fork(Dissent<'a>),
     Syncing(&'a Node),
     SyncPaused(&'a Node),
-    /// Since then.
+    /// With the time at which that began.
     SyncStalled(&'a Node, Duration),
     Stuck(&'a Node, Obstacle),
     Lagging(&'a Node),
-    /// Since then.
+    /// With the time at which that began.
     NoBlocks(Duration, Standstill),
 
     Banned(Vec<(&'a Node, &'a Ban)>),
     Penalized(&'a Node, &'a Peer, Loss<'a>),
     FullOutbox(&'a Node, &'a Peer),
-    /// Since then.
+    /// With the time at which that began.
     PeerSilent(&'a Node, &'a Peer, Duration),
     Flooding(&'a Node, &'a Peer),
     RefusedChain(&'a Node, &'a Peer, Obstacle),
@@ -97,7 +97,7 @@ pub(super) enum Isolation<'a> {
     Unknown,
 }
 
-/// The nodes that have another block at a height than most do.
+/// The nodes whose block at a height differs from the majority's.
 #[derive(Clone)]
 pub(super) struct Dissent<'a> {
     pub nodes: Vec<&'a Node>,

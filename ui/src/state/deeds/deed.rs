@@ -100,7 +100,7 @@ pub(super) fn listed(snapshot: &Snapshot, number: u32) -> Option<&FaultLine> {
     snapshot.faults.iter().find(|fault| fault.number == number)
 }
 
-/// `None` unless it takes nodes away for a limited time. The list of faults has the others, and leaves the line to any problem.
+/// `None` unless it takes nodes away for a limited time. Other faults are only listed, so that a problem can take the line.
 fn of_fault(snapshot: &Snapshot, fault: &FaultLine) -> Option<Progress> {
     let verb = match (fault.kind, fault.until) {
         (FaultKind::Kill, Some(_)) => "killed",
