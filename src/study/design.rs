@@ -57,6 +57,7 @@ const LEFT_OUT: &[&str] = &[
     "events_delivery",
     "events_misbehaving",
     "events_pardoned",
+    "events_rumor",
 ];
 
 /// The version in new rows.

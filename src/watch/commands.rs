@@ -2,7 +2,7 @@
 
 use crate::rpc::client::{CallError, Client};
 use rumormill_node::chain::Hash256;
-use rumormill_node::proto::Mining;
+use rumormill_node::proto::{Mining, rumor};
 use rumormill_node::small_map::SmallMap;
 use rumormill_scenario::NodeCommand;
 use rumormill_scenario::class::{Aggregator, SourceName};
@@ -119,6 +119,7 @@ impl NodeCommands {
 pub(super) fn target(command: &HostCommand) -> Option<u32> {
     match command {
         HostCommand::Publish(node)
+        | HostCommand::Rumor { node, .. }
         | HostCommand::Pay { node, .. }
         | HostCommand::Replace { node, .. }
         | HostCommand::Mine { node, .. }
@@ -135,6 +136,11 @@ pub(super) fn target(command: &HostCommand) -> Option<u32> {
 async fn send(client: &Client, command: &HostCommand) -> Result<Option<Hash256>, CallError> {
     match command {
         HostCommand::Publish(_) => return client.net_broadcast("test", "message", "test").await,
+        HostCommand::Rumor { text, .. } => {
+            // As text, a rumor that begins with 0x would be taken for digits.
+            let digits: Vec<String> = text.bytes().map(|byte| format!("{byte:02x}")).collect();
+            return client.net_broadcast(rumor::TOPIC, rumor::KIND, &format!("0x{}", digits.concat())).await;
+        }
         HostCommand::Pay { to, amount, fee, .. } => return client.node_pay(to, *amount, *fee).await.map(Some),
         HostCommand::Mine { blocks, .. } => return Ok(client.mining_mine(*blocks).await?.pop()),
         HostCommand::Replace { transfer, .. } => _ = client.replace_node_payment(transfer).await?,

@@ -649,6 +649,15 @@ pub enum Event {
         /// The peer that was forgiven.
         peer: NodeId,
     },
+    /// The message of the preceding [`Event::Published`] is a line for people to read.
+    Rumor {
+        /// The message.
+        id: Hash256,
+        /// The node that it claims to come from. Published messages aren't signed.
+        origin: NodeId,
+        /// Up to 80 characters, none of which is a control character.
+        text: String,
+    },
 }
 
 fn is_zero<T: Default + PartialEq>(value: &T) -> bool {

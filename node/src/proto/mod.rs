@@ -44,6 +44,8 @@ mod realm;
 mod reason;
 mod relay;
 mod report;
+#[doc(hidden)]
+pub mod rumor;
 mod scope;
 mod state;
 mod storage;

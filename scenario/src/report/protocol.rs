@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use std::ops::Deref;
 
 /// The kinds of messages that the dashboard and a preset's `[traffic]` publish without any protocol.
-const SAMPLE_KINDS: [&str; 2] = ["test message", "traffic message"];
+const SAMPLE_KINDS: [&str; 3] = ["test message", "rumor text", "traffic message"];
 
 /// All results of a run, as its files have them.
 #[derive(Clone, Debug, Default, PartialEq, Serialize)]

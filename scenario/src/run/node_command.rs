@@ -4,7 +4,7 @@ use crate::state::model::{Answer, Began, HostCommand, Receipt, RelayKind, Sent};
 use crate::values::format::coins;
 use crate::values::{PEER_FORMAT, PeerAddress};
 use rumormill_node::chain::{Hash256, NodeId, Transfer};
-use rumormill_node::proto::{Command, HostPeer};
+use rumormill_node::proto::{Command, HostPeer, rumor};
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 
 /// A dashboard command about a node's peers, translated for the node.
@@ -32,6 +32,7 @@ impl NodeCommand {
                     Command::Publish { topic: "test".to_owned(), kind: "message".to_owned(), data: vec![0; TEST_MESSAGE] };
                 (node, Ok((message, "publishes a message of 1 KiB; view 4 shows its path".to_owned())))
             }
+            HostCommand::Rumor { node, text } => (node, Ok((rumor::command(text), "spreads your rumor".to_owned()))),
             HostCommand::Pay { node, to, name, amount, fee } => {
                 let pay = |id: NodeId| {
                     let transfer = Command::Transfer { to: id.account(), amount: *amount, fee: *fee };

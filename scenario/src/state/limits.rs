@@ -15,6 +15,10 @@ pub const NODES: usize = 65_536;
 /// Entries in the list of relays: blocks and rare events, transactions, connections and addresses of peers, published messages. The limits are separate,
 /// so that frequent entries do not displace rare ones.
 pub const RELAYS: [usize; 4] = [128, 96, 64, 96];
+/// Rumors among the published messages. Other messages don't displace them.
+pub(super) const RUMORS: usize = 32;
+/// Those of one sender, so that a flood leaves the others.
+pub(super) const RUMORS_OF_SENDER: usize = 8;
 /// Nodes in the path of a relay. Longer paths lose their beginning.
 pub const MAX_PATH: usize = 64;
 /// Recorded hops of a transaction, the first ones.

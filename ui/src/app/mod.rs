@@ -135,9 +135,10 @@ impl App {
         self.answer_count = host.answer_count;
     }
 
-    fn show(&mut self, RunSnapshot { snapshot, sync_details, pasts, host, flaws, .. }: RunSnapshot) {
+    fn show(&mut self, RunSnapshot { snapshot, sync_details, pasts, host, flaws, rumor_senders, .. }: RunSnapshot) {
         self.ui.host_status = host;
         self.ui.flaws = flaws;
+        self.ui.rumor_senders = rumor_senders;
         self.ui.pasts = pasts;
         self.ui.sync_details = sync_details;
         let is_first = self.ui.snapshot.nodes.is_empty();

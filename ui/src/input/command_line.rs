@@ -4,6 +4,7 @@ use super::arguments::{Arguments, Kind, find_node, find_peer, is_numeric, parse_
 use super::fault_keys::{self, LINK_FAULT, NODE_FAULT};
 use super::outcome::Outcome;
 use super::payment::{self, find_by_port, find_receiver, parse_coins};
+use super::rumor;
 use crate::canvas::layout;
 use crate::canvas::line_writer::width;
 use crate::keys::{Action, Requires};
@@ -193,9 +194,7 @@ const COMMANDS: &[Command] = &[
         }
         send(HostCommand::Mine { node: arguments.node(), blocks })
     }),
-    command("publish", "[NODE]", Requires::Peers, "publishes a test message from a node", |arguments| {
-        send(HostCommand::Publish(arguments.node()))
-    }),
+    command("publish", "[NODE] [TEXT]", Requires::Peers, "spreads a rumor, or without text a test message", rumor::parse),
     command(
         "pay",
         "[NODE] TO COINS [FEE]",
@@ -243,7 +242,7 @@ const COMMANDS: &[Command] = &[
 ];
 
 /// What people type for a command that has another name here.
-const OTHER_NAMES: [(&str, &str); 7] = [
+const OTHER_NAMES: [(&str, &str); 9] = [
     ("heal", "undo"),
     ("split", "partition"),
     ("revive", "restart"),
@@ -251,6 +250,8 @@ const OTHER_NAMES: [(&str, &str); 7] = [
     ("spam", "misbehave"),
     ("forge", "misbehave"),
     ("send", "publish"),
+    ("rumor", "publish"),
+    ("say", "publish"),
 ];
 
 /// The fixed words among the arguments of a command.

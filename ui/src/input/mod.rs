@@ -12,3 +12,4 @@ pub(crate) mod outcome;
 pub(crate) mod payment;
 pub(crate) mod play_keys;
 pub(crate) mod popup;
+pub(crate) mod rumor;

@@ -19,8 +19,10 @@ enum Unit {
     Kilobytes,
     /// Run time, with the label of an unlimited duration if it can have one.
     Seconds(Option<&'static str>),
-    /// Not a number but a text.
+    /// Not a number but a word.
     Text,
+    /// Several words.
+    Sentence,
     /// 1 for something that is shown, 0 if it is hidden.
     Column,
 }
@@ -40,7 +42,7 @@ impl Unit {
             Self::Seconds(Some(_)) => (DURATIONS, 86_400),
             Self::Seconds(None) => (DURATIONS, MAX_MISCONDUCT.as_secs()),
             Self::Column => (&[0, 1], 1),
-            Self::Text => (&[], 0),
+            Self::Text | Self::Sentence => (&[], 0),
         }
     }
 }
@@ -78,7 +80,7 @@ impl Field {
     }
 
     pub(crate) fn is_text(&self) -> bool {
-        self.unit == Unit::Text
+        matches!(self.unit, Unit::Text | Unit::Sentence)
     }
 
     pub(crate) fn text(&self) -> String {
@@ -100,7 +102,7 @@ impl Field {
             Unit::Kilobytes => format::rate(value.saturating_mul(1000)),
             Unit::Seconds(_) if !self.typed && value >= 3_600 => format!("{} h", value / 3_600),
             Unit::Seconds(_) if !self.typed && value >= 120 => format!("{} min", value / 60),
-            Unit::Seconds(_) | Unit::Text | Unit::Column => format!("{value} s"),
+            Unit::Seconds(_) | Unit::Text | Unit::Sentence | Unit::Column => format!("{value} s"),
         }
     }
 
@@ -122,8 +124,7 @@ impl Field {
     fn type_char(&mut self, character: char) {
         self.error = None;
         if self.is_text() {
-            // No field has several words.
-            if !character.is_whitespace() {
+            if self.unit == Unit::Sentence || !character.is_whitespace() {
                 self.insert(character.encode_utf8(&mut [0; 4]));
             }
         } else if let Some(digit) = character.to_digit(10) {
@@ -147,7 +148,7 @@ impl Field {
         let text = text.trim();
         let (_, highest) = self.unit.values();
         self.error = None;
-        if self.is_text() && text.contains(char::is_whitespace) {
+        if self.unit == Unit::Text && text.contains(char::is_whitespace) {
             self.error = Some(format!("nothing was pasted: the {} is one word", self.name));
         } else if self.is_text() {
             self.insert(text);
@@ -160,7 +161,7 @@ impl Field {
     }
 
     fn is_empty(&self) -> bool {
-        self.is_text() && self.line.text().is_empty()
+        self.is_text() && self.line.text().trim().is_empty()
     }
 
     fn delete_digit(&mut self) {
@@ -249,6 +250,10 @@ impl PopUp {
                 let address = Field { line: InputLine::new(address), ..Field::new("address", Unit::Text, None) };
                 ("It is not dialed again; an open connection stays", Some(address))
             }
+            HostCommand::Rumor { .. } => (
+                "One short line, which each node shows and passes on to its peers",
+                Some(Field::new("text", Unit::Sentence, None)),
+            ),
             HostCommand::Ban { .. } => ("Automatic: 10 s, 1 min, then 10 min; if public, 10 min, 1 day, 7 days", None),
             HostCommand::Pay { .. } => ("Once it is in a block, you can no longer cancel it", None),
             HostCommand::Replace { .. } => ("An earlier version can still win, if a miner has it already", None),
@@ -325,7 +330,7 @@ impl PopUp {
     }
 
     pub(crate) fn takes_number(&self) -> bool {
-        self.fields.get(self.selected).is_some_and(|field| !matches!(field.unit, Unit::Text | Unit::Column))
+        self.fields.get(self.selected).is_some_and(|field| !matches!(field.unit, Unit::Text | Unit::Sentence | Unit::Column))
     }
 
     pub(crate) fn type_char(&mut self, character: char) {
@@ -399,6 +404,7 @@ impl PopUp {
                 *share = self.number("hash power").map(|percent| percent as u32 * PARTS_PER_PERCENT);
                 attempt.confirmations = self.number("victim waits")? as u32;
             }
+            HostCommand::Rumor { text, .. } => self.text("text").trim().clone_into(text),
             HostCommand::Connect { address, .. } | HostCommand::Forget { address, .. } => {
                 *address = self.fields.first().map(Field::text).unwrap_or_default()
             }

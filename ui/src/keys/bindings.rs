@@ -244,14 +244,11 @@ static TABLE: &[KeyBinding] = &[
     hint(Action::PreviousPanel, "panel", &[key(KeyCode::Left), ch('h')]).views(PANEL_VIEWS).help("Goes to the previous panel"),
     hint(Action::NextPanel, "panel", &[key(KeyCode::Right)]).views(PANEL_VIEWS).help("Goes to the next panel"),
     hint(Action::Back, "back", &[key(KeyCode::Esc), key(KeyCode::Backspace)]).help("Goes back, or closes the help"),
-    bind(Action::Publish, "publish", &[ch('M')])
-        .requires(Peers)
-        .help("Publishes a test message, which the Messages view traces")
-        .menu(
-            Act,
-            "Send a message",
-            "Each node passes it on to its peers. Watch for the star in Relayed messages and on the map.",
-        ),
+    bind(Action::Publish, "rumor", &[ch('M')]).requires(Peers).help("Spreads a rumor: a line that every node shows").menu(
+        Act,
+        "Spread a rumor",
+        "Type a line for everyone. Each node shows it in Relayed messages, and passes it on.",
+    ),
     bind(Action::Mine, "mine", &[ch('N')]).requires(Peers).help("Mines a block on the selected node").menu(
         Act,
         "Mine a block now",

@@ -20,7 +20,7 @@ impl KeyBinding {
             Metric => "label the links",
             NextNetwork => "other network",
             Dismiss => "dismiss a dead node",
-            Publish => "send a test message",
+            Publish => "spread a rumor",
             Mine => "mine a block",
             Bump => "raise the fee",
             CancelPayment => "cancel the payment",

@@ -1,9 +1,9 @@
 //! A relayed message as a row: what it is in words, the path that it took, and how far it has spread.
 
-use super::payments;
 use super::peer_details::drops;
+use super::{payments, rumors};
 use crate::canvas::layout;
-use crate::canvas::line_writer::width;
+use crate::canvas::line_writer::{width, wrap};
 use crate::state::{RenderContext, UiState};
 use ratatui::layout::Rect;
 use ratatui::style::Style;
@@ -24,7 +24,7 @@ const ROOM_FOR_SPREAD: usize = 72;
 const ROOM_FOR_MINER: u16 = 20;
 
 /// Pieces of a text, each with its style.
-type Words = Vec<(String, Style)>;
+pub(super) type Words = Vec<(String, Style)>;
 
 /// What a message is, and a remark for which a row may have no room.
 struct Sentence {
@@ -33,18 +33,18 @@ struct Sentence {
     remark: Option<(String, Style)>,
 }
 
-fn columns(words: &Words) -> usize {
+pub(super) fn columns(words: &Words) -> usize {
     words.iter().map(|(text, _)| width(text)).sum()
 }
 
-fn put(ctx: &mut RenderContext<'_>, area: Rect, words: &Words) {
+pub(super) fn put(ctx: &mut RenderContext<'_>, area: Rect, words: &Words) {
     let mut writer = ctx.line(area);
     for (text, style) in words {
         writer.put(text, *style);
     }
 }
 
-fn named(ctx: &RenderContext<'_>, name: &str) -> (String, Style) {
+pub(super) fn named(ctx: &RenderContext<'_>, name: &str) -> (String, Style) {
     let (name, style) = ctx.name(name);
     (name.to_owned(), style)
 }
@@ -61,14 +61,32 @@ pub(super) fn payment_of<'a>(ui: &'a UiState, relay: &Relay) -> Option<&'a Payme
     ui.summary.payments.get(&relay.key?).map(|payment| &**payment)
 }
 
-/// `is_short`: the list is a summary, whose times need no tenths of a second.
-pub(super) fn draw_row(ctx: &mut RenderContext<'_>, row: Rect, relay: &Relay, is_short: bool) {
-    let (theme, is_single) = (ctx.theme, ctx.snapshot.is_single());
+/// Returns the rows that it has taken. Only a rumor can take two. `is_short`: the list is a summary, whose times need no tenths of a
+/// second.
+pub(super) fn draw_row(ctx: &mut RenderContext<'_>, area: Rect, relay: &Relay, is_short: bool) -> u16 {
+    let theme = ctx.theme;
     let (time, time_columns) = if is_short { (ctx.ui.time(relay.at), ctx.time_columns()) } else { (ctx.ui.moment(relay.at), 8) };
-    let Sentence { symbol, mut words, remark } = sentence(ctx, relay);
-    let (symbol, style) = if ctx.ui.play.deeds.is_yours(relay) { (ctx.glyphs.yours, theme.ok) } else { (symbol, theme.label) };
-    ctx.line(row).skip(1).right(time_columns, &time, theme.label).skip(1).put(symbol, style);
-    let rest = layout::left(layout::inset(row), time_columns as u16 + 3).1;
+    let sentence = sentence(ctx, relay);
+    let sender = ctx.ui.rumor_sender(relay);
+    let (symbol, style) = match sender {
+        _ if ctx.ui.play.deeds.is_yours(relay) => (ctx.glyphs.yours, theme.ok),
+        Some(sender) => (ctx.glyphs.yours, ctx.name_style(sender)),
+        None => (sentence.symbol, theme.label),
+    };
+    ctx.line(area).skip(1).right(time_columns, &time, theme.label).skip(1).put(symbol, style);
+
+    let rest = layout::left(layout::inset(area), time_columns as u16 + 3).1;
+    if let Some(sender) = sender {
+        return rumors::draw(ctx, rest, relay, sender);
+    }
+    draw_columns(ctx, rest, relay, sentence, is_short);
+    1
+}
+
+fn draw_columns(ctx: &mut RenderContext<'_>, rest: Rect, relay: &Relay, sentence: Sentence, is_short: bool) {
+    let Sentence { mut words, remark, .. } = sentence;
+    let theme = ctx.theme;
+    let is_single = ctx.snapshot.is_single();
     if !is_traced(relay.kind) {
         return put(ctx, rest, &words);
     }
@@ -114,7 +132,7 @@ pub(super) fn draw_row(ctx: &mut RenderContext<'_>, row: Rect, relay: &Relay, is
 }
 
 /// Names with arrows between them. A path that is too long loses its middle: the origin and the last nodes matter most.
-fn path_of(ctx: &RenderContext<'_>, relay: &Relay, room: usize) -> Words {
+pub(super) fn path_of(ctx: &RenderContext<'_>, relay: &Relay, room: usize) -> Words {
     let label = ctx.theme.label;
     let stop = |name: &String| if name == Relay::GAP { (ctx.glyphs.ellipsis.to_owned(), label) } else { named(ctx, name) };
     let mut stops: Words = relay.path.iter().map(stop).collect();
@@ -150,6 +168,9 @@ fn sentence(ctx: &RenderContext<'_>, relay: &Relay) -> Sentence {
         RelayKind::Block => return block_sentence(ctx, relay),
         RelayKind::Transaction if let Some(payment) = payment_of(ctx.ui, relay) => return payment_sentence(ctx, payment),
         RelayKind::Transaction => vec![plain("payment "), (relay.id.clone(), theme.label)],
+        RelayKind::Message if let Some(sender) = ctx.ui.rumor_sender(relay) => {
+            vec![plain("a rumor that claims to be from "), named(ctx, sender)]
+        }
         RelayKind::Message if ctx.ui.play.deeds.is_yours(relay) => vec![("your message".to_owned(), theme.ok.bold())],
         RelayKind::Message => vec![plain(note)],
         RelayKind::Reorg if let Some(reorg) = snapshot.reorg_of(relay).filter(|_| snapshot.is_single()) => {
@@ -224,7 +245,13 @@ fn payment_sentence(ctx: &RenderContext<'_>, payment: &Payment) -> Sentence {
 pub(super) fn draw_details(ctx: &mut RenderContext<'_>, area: Rect, relay: &Relay) {
     let theme = ctx.theme;
     let plain = |text: String| vec![(text, theme.text)];
-    let mut rows = vec![("what", sentence(ctx, relay).words), ("time", plain(ctx.ui.moment(relay.at)))];
+    let mut rows = vec![("what", sentence(ctx, relay).words)];
+    if ctx.ui.rumor_sender(relay).is_some() {
+        for line in wrap(&rumors::quoted(relay), usize::from(area.width).saturating_sub(LABEL + 1)) {
+            rows.push(("", vec![(line.to_owned(), theme.title)]));
+        }
+    }
+    rows.push(("time", plain(ctx.ui.moment(relay.at))));
     rows.extend(payment_of(ctx.ui, relay).map(|payment| ("state", plain(payments::state(ctx.snapshot, payment)))));
     if !relay.hops.is_empty() {
         let sender = relay.path.iter().rev().nth(1).or(relay.path.last());

@@ -35,6 +35,7 @@ pub(crate) mod ranking;
 pub(crate) mod relays;
 pub(crate) mod reorgs;
 pub(crate) mod reports;
+mod rumors;
 pub(crate) mod sequence;
 pub(crate) mod sources;
 pub(crate) mod story;

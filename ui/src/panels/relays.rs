@@ -1,6 +1,6 @@
 //! Relayed messages, one a row.
 
-use super::feed;
+use super::{feed, rumors};
 use crate::canvas::layout::{self, Size};
 use crate::keys::Requires;
 use crate::state::deeds::is_same;
@@ -17,6 +17,8 @@ use std::time::Duration;
 
 /// How long the latest thing that the user has sent stays at the top.
 const PINNED: Duration = Duration::from_secs(60);
+/// The same for a rumor, whose reader may be looking elsewhere.
+const RUMOR_PINNED: Duration = Duration::from_secs(120);
 
 /// Whether a text contains another, ignoring the case of ASCII letters. It does not allocate, since it runs for each row and
 /// frame.
@@ -87,6 +89,8 @@ pub(crate) struct Relays {
     pub kind: Option<RelayKind>,
     /// Without a filter, also omit most payments, and what the list of events beside it has.
     is_short: bool,
+    /// As of the last frame.
+    rows: usize,
     pub cursor: Cursor<RelayKey>,
 }
 
@@ -119,6 +123,9 @@ impl Relays {
             |relay: &Relay| self.kind.map_or_else(|| !self.filter.is_empty() || !is_omitted(relay), |kind| kind == relay.kind);
         let matches = |relay: &&Relay| is_kind(relay) && passed_node(relay) && matches(relay, &self.filter);
         let mut matching: Vec<&Relay> = with_yours(ui).into_iter().filter(matches).collect();
+        if self.is_short && self.filter.is_empty() {
+            rumors::thin_out(ui, &mut matching, self.rows);
+        }
         if ui.snapshot.is_single() {
             // The payments that a user waits for, or was warned of, come first.
             let now = ui.snapshot.clock.elapsed;
@@ -126,8 +133,13 @@ impl Relays {
         }
         if let Some(latest) = ui.play.deeds.yours(ui.snapshot.clock.elapsed).next_back()
             && ui.snapshot.clock.elapsed < latest.at + PINNED
+            && ui.rumor_sender(latest).is_none()
         {
             matching.shared_sort_by_key(|relay| !is_same(relay, latest));
+        }
+        if self.is_short {
+            let now = ui.snapshot.clock.elapsed;
+            matching.shared_sort_by_key(|relay| ui.rumor_sender(relay).is_none() || now.saturating_sub(relay.at) >= RUMOR_PINNED);
         }
         matching
     }
@@ -163,16 +175,16 @@ impl Relays {
     }
 
     pub(crate) fn draw(&mut self, ctx: &mut RenderContext<'_>, area: Rect) {
-        let (snapshot, matching) = (ctx.snapshot, self.matching(ctx.ui));
-        let rows = area.height.saturating_sub(Size::of(ctx.buf.area).border_rows());
-        let (selected, visible) = self.cursor.visible(rows.into(), &matching, |relay| relay_key(relay));
+        self.rows = area.height.saturating_sub(Size::of(ctx.buf.area).border_rows()).into();
+        let snapshot = ctx.snapshot;
+        let matching = self.matching(ctx.ui);
+        let (selected, visible) = self.cursor.visible(self.rows, &matching, |relay| relay_key(relay));
         let note = ctx.join([
             self.kind.map(|kind| kind.into_str().to_owned()),
             ctx.ui.shown_node().filter(|_| !snapshot.is_single()).map(|node| format!("through {}", snapshot.node_name(node))),
             filter_note(&self.filter),
         ]);
         let inside = ctx.frame(area, "Relayed messages", &note);
-        ctx.mark_cut(&visible, matching.len());
         if matching.is_empty() {
             let can_pay = Requires::Traffic.is_met(snapshot) && ctx.ui.selected_node().is_some_and(|node| !node.peers.is_empty());
             let is_filtered = !self.filter.is_empty() || self.kind.is_some();
@@ -183,9 +195,21 @@ impl Relays {
             };
             return ctx.placeholder(inside, if is_filtered { "no match; Esc clears the filter" } else { none });
         }
-        for (at, index) in layout::rows(inside, visible) {
-            feed::draw_row(ctx, at, &as_seen(ctx.ui, matching[index]), self.is_short);
+
+        // Second rows must neither crowd out the blocks nor push the selection out of sight.
+        let mut spare_rows = (self.rows / 3).min((visible.start + self.rows).saturating_sub(selected + 1)) as u16;
+        let mut rest = inside;
+        let mut index = visible.start;
+        while index < visible.end && !rest.is_empty() {
+            let room = layout::top(rest, 1 + spare_rows).0;
+            let rows = feed::draw_row(ctx, room, &as_seen(ctx.ui, matching[index]), self.is_short);
+            let (at, below) = layout::top(rest, rows);
             ctx.finish_row(at, ctx.active && index == selected, Hit::Row(index));
+
+            spare_rows -= rows - 1;
+            rest = below;
+            index += 1;
         }
+        ctx.mark_cut(&(visible.start..index), matching.len());
     }
 }

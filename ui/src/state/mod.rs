@@ -69,6 +69,7 @@ pub(crate) struct UiState {
     latest: Arc<Snapshot>,
     /// Why each invalid block is invalid.
     pub flaws: Arc<SmallMap<BlockId, String>>,
+    pub rumor_senders: Arc<SmallMap<u64, String>>,
     /// By the index of each node.
     pub sync_details: Arc<BTreeMap<u32, SyncDetails>>,
     /// One for each network.
@@ -181,6 +182,11 @@ impl UiState {
     /// The word for a block that is on no main chain.
     pub(crate) fn stale_or_invalid(&self, block: &ChainBlock) -> &'static str {
         if self.flaws.contains_key(&block.hashes.0) { "invalid" } else { "stale" }
+    }
+
+    /// `None` unless the message is a rumor.
+    pub(crate) fn rumor_sender(&self, relay: &Relay) -> Option<&str> {
+        self.rumor_senders.get(&relay.key?).map(String::as_str)
     }
 
     pub(crate) fn new(time_zone: TimeZone) -> Self {

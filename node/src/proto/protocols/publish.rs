@@ -11,7 +11,7 @@ use crate::proto::peer_data::Asked;
 use crate::proto::peers::{Peer, Peers};
 use crate::proto::pushers::{Audience, Feed, Pushers, Route};
 use crate::proto::timers::Timer;
-use crate::proto::{ConnectionId, DropReason, Event, Misbehavior, Time};
+use crate::proto::{ConnectionId, DropReason, Event, Misbehavior, Time, rumor};
 use crate::small_map::SmallMap;
 use crate::small_set::SmallSet;
 use crate::util::{Rate, RecentIds, RecentMap, TokenBucket};
@@ -204,8 +204,11 @@ impl PublishRelay {
         holders: &[ConnectionId],
     ) {
         self.seen.insert(&id.0);
-        if let Message::Publish { topic, kind, data, .. } = &message {
+        if let Message::Publish { origin, topic, kind, data, .. } = &message {
             cx.event(Event::Published { id, topic: topic.clone(), kind: kind.clone(), bytes: data.len(), from });
+            if let Some(text) = rumor::text_of(topic, kind, data) {
+                cx.event(Event::Rumor { id, origin: *origin, text });
+            }
         }
 
         let is_for_all = from.is_none() && is_small(&message) && self.recent.len() >= INITIAL_MESSAGES;

@@ -178,3 +178,31 @@ fn messages_beyond_the_rate_are_fetched_within_it() {
     assert_eq!(next, end);
     assert!(!kinds(&mut test, 1).contains(&GetPublished));
 }
+
+#[test]
+fn rumor_is_reported_as_one_printable_line_and_relayed_unchanged() {
+    let longest = "é".repeat(rumor::MAX_LENGTH);
+    let too_long = format!("{longest}x");
+    let cut = format!("{}…", "é".repeat(rumor::MAX_LENGTH - 1));
+    let cases: [(&str, &str, &[u8], Option<&str>); 8] = [
+        ("rumor", "text", b"hello all\n", Some("hello all")),
+        ("rumor", "text", "a\x1b[2J\nb\u{202e}".as_bytes(), Some("a\u{fffd}[2J\u{fffd}b\u{fffd}")),
+        ("rumor", "text", longest.as_bytes(), Some(&longest)),
+        ("rumor", "text", too_long.as_bytes(), Some(&cut)),
+        ("rumor", "text", b" ", None),
+        ("rumor", "text", b"\xff", None),
+        ("rumor", "line", b"hello", None),
+        ("chat", "text", b"hello", None),
+    ];
+
+    for (topic, kind, data, expected) in cases {
+        let mut test = node(&[CURRENT, OLDER]);
+        let data = data.to_vec().into();
+        let message = Message::Publish { origin: NodeId::default(), nonce: 0, topic: topic.into(), kind: kind.into(), data };
+        test.receive(1, message.clone());
+
+        let text = test.events.iter().find_map(|event| if let Event::Rumor { text, .. } = event { Some(&**text) } else { None });
+        assert_eq!(text, expected);
+        assert_eq!(*test.take_sent(2)[0], message);
+    }
+}

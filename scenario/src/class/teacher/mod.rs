@@ -141,6 +141,7 @@ impl Class {
             HostCommand::Pay { node, .. }
             | HostCommand::Replace { node, .. }
             | HostCommand::Mine { node, .. }
+            | HostCommand::Rumor { node, .. }
             | HostCommand::Publish(node) => {
                 self.member(*node, snapshot)?;
                 Err(format!("only its user can do that: {} runs on another machine", snapshot.node_name(*node)))

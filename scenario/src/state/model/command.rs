@@ -91,6 +91,11 @@ pub enum HostCommand {
     Topology(ClassTopology),
     /// Publish a test message from a node.
     Publish(u32),
+    /// Publish a line for people to read.
+    Rumor {
+        node: u32,
+        text: String,
+    },
     /// Start or stop the automatic payments.
     ToggleTraffic,
     /// Pay from the account of a node.

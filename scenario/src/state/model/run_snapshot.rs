@@ -21,6 +21,9 @@ pub struct RunSnapshot {
     /// Why each invalid block is invalid. Its place only says that it is on no main chain.
     #[doc(hidden)]
     pub flaws: Arc<SmallMap<BlockId, String>>,
+    /// The name of each rumor's sender, by the [key](super::Relay::key) of its relay, whose note is the text.
+    #[doc(hidden)]
+    pub rumor_senders: Arc<SmallMap<u64, String>>,
 }
 
 impl Deref for RunSnapshot {
@@ -34,6 +37,6 @@ impl Deref for RunSnapshot {
 /// Without the further facts.
 impl From<Arc<Snapshot>> for RunSnapshot {
     fn from(snapshot: Arc<Snapshot>) -> Self {
-        Self { snapshot, sync_details: Arc::default(), pasts: Arc::default(), host: Arc::default(), flaws: Arc::default() }
+        Self { snapshot, ..Self::default() }
     }
 }

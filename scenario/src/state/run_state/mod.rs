@@ -256,6 +256,7 @@ impl RunState {
             pasts,
             host: Arc::clone(&self.host),
             flaws: Arc::new(self.flaws()),
+            rumor_senders: Arc::new(self.rumor_senders()),
         }
     }
 

@@ -51,6 +51,7 @@ pub fn level(event: &Event, sync_target: u64) -> Option<(LogLevel, &'static str)
         Event::TransactionAccepted { from, .. } => (if from.is_none() { Info } else { Debug }, "pool"),
         Event::TransactionRejected { .. } => (Warn, "pool"),
         Event::Payment { status, is_kept, is_received, .. } => (payment_level(status, *is_kept, *is_received), "payments"),
+        Event::Rumor { .. } => (Info, "relay"),
         Event::Published { .. } | Event::Dropped { .. } => (Debug, "relay"),
         Event::DoubleSpend { .. } | Event::Misbehaving { .. } => (Warn, "attack"),
         Event::Custom { .. } | Event::Delivery { .. } => (Info, "protocol"),
@@ -203,6 +204,7 @@ pub fn describe(event: &Event, names: &Names, peer_name: &dyn Fn(ConnectionId) -
                 bytes => format!("{topic} {kind} {source}: {}", plural(bytes, "byte", "bytes")),
             }
         }
+        Event::Rumor { origin, text, .. } => format!("rumor from {}: {text}", names.peer(origin)),
         Event::Dropped { id, connection, reason } => {
             format!("dropped {} from {}: {reason}", id.short(), peer_name(*connection))
         }

@@ -1,20 +1,25 @@
-//! Finds the events that would crowd a log: generated payments, feelers, and dials that fail as they did before.
+//! Finds the events that would crowd a log: generated payments, feelers, floods of rumors, and dials that fail as they did before.
 
 use super::failed_dials::FailedDials;
 use super::feelers::Feelers;
 use crate::state::model::LogLevel;
 use rumormill_node::chain::TxId;
 use rumormill_node::proto::{Event, Time};
+use rumormill_node::util::{Rate, TokenBucket};
 use std::collections::VecDeque;
+use std::time::Duration;
 
 /// Payments of users that are remembered until their submission, which the node reports just after their status.
 const MAX_PAYMENTS: usize = 64;
+/// More than people type.
+const RUMORS: Rate = Rate { burst: 20, count: 1, per: Duration::from_secs(1) };
 
 /// What a log has said lately.
 #[derive(Clone, Debug, Default)]
 pub struct Routine {
     dials: FailedDials,
     feelers: Feelers,
+    rumors: TokenBucket,
     users_payments: VecDeque<TxId>,
 }
 
@@ -27,6 +32,7 @@ impl Routine {
                 self.users_payments.push_front(*id);
             }
             Event::TransactionAccepted { id, from: None } if !self.users_payments.contains(id) => return LogLevel::Debug,
+            Event::Rumor { .. } if !self.rumors.take(1, &RUMORS, at) => return LogLevel::Debug,
             _ => {}
         }
         let is_repeat = self.dials.is_repeat(at, node, event);

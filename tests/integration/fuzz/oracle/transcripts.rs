@@ -127,7 +127,7 @@ fn mesh(nodes: u32, duration: &str, timeline: &str) -> String {
 
 #[test]
 fn actions_in_the_readme() {
-    act("message", &[("Send a message", 2)]);
+    act("message", &[("Spread a rumor", 2)]);
     act("spam", &[("Spam its peers", 50)]);
     act("cut-off", &[("Cut it off", 75)]);
     act("new-node", &[("Bring in a new node", 25)]);

@@ -1,11 +1,12 @@
 //! Changes the fields of the open pop-up, and applies or cancels it.
 
 use crate::input::outcome::Outcome;
-use crate::input::payment;
 use crate::input::popup::{Mistake, PopUp};
+use crate::input::{payment, rumor};
 use crate::keys::Action;
 use crate::state::UiState;
 use crate::views::View;
+use rumormill_scenario::state::model::HostCommand;
 
 pub(crate) fn perform(action: Action, open: &mut Option<PopUp>, view: &mut dyn View, ui: &UiState) -> Outcome {
     let Some(popup) = open else { return Outcome::Nothing };
@@ -30,6 +31,9 @@ fn submit(popup: &PopUp, view: &mut dyn View, ui: &UiState) -> Result<Outcome, M
         return payment::submit(popup, ui);
     }
     if let Some(command) = popup.command() {
+        if let HostCommand::Rumor { text, .. } = &command {
+            rumor::check_length(text).map_err(|text| Mistake { field: None, text })?;
+        }
         return Ok(Outcome::Send(command));
     }
 

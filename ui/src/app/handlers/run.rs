@@ -2,7 +2,7 @@
 
 use crate::input::arguments::find_address;
 use crate::input::outcome::Outcome;
-use crate::input::{payment, play_keys};
+use crate::input::{payment, play_keys, rumor};
 use crate::keys::Action;
 use crate::state::UiState;
 use crate::state::peer_rows::PeerRow;
@@ -13,7 +13,7 @@ use rumormill_scenario::state::model::HostCommand;
 pub(crate) fn perform(action: Action, view: &dyn View, ui: &UiState) -> Outcome {
     match action {
         Action::Quit => Outcome::Send(HostCommand::Quit),
-        Action::Publish => Outcome::Send(HostCommand::Publish(ui.node)),
+        Action::Publish => rumor::prompt(ui),
         Action::Mine => Outcome::Send(HostCommand::Mine { node: ui.node, blocks: 1 }),
         Action::Traffic => Outcome::Send(HostCommand::ToggleTraffic),
         Action::Dismiss => Outcome::Send(HostCommand::Dismiss(ui.node)),

@@ -8,7 +8,7 @@ use rumormill_scenario::testing::run::{Run, id};
 
 const SCREENS: [(u16, u16); 3] = [(80, 24), (130, 40), (200, 55)];
 
-fn showing(snapshot: impl Sample) -> App {
+pub(super) fn showing(snapshot: impl Sample) -> App {
     app_with(ThemeName::Default, GlyphSet::Unicode, snapshot)
 }
 
@@ -16,7 +16,7 @@ pub(super) fn screen(app: &mut App, (width, height): (u16, u16)) -> String {
     text(&drawn(app, width, height))
 }
 
-fn node_with_peers(count: u32) -> Run {
+pub(super) fn node_with_peers(count: u32) -> Run {
     let mut run = Run::of_kind(RunKind::Node, &["alice"], 1_700_000_000);
     run.run_state.base.controls.peers = true;
     run.started(0, 0, 0);

@@ -398,7 +398,8 @@ fn check_run_key(app: &mut App, action: Action) {
         }
         Action::Publish => {
             app.ui.node = 3;
-            assert_eq!(act(app, action), Some(HostCommand::Publish(3)));
+            act(app, action);
+            assert_eq!(press(app, "hi all\n"), Some(HostCommand::Rumor { node: 3, text: "hi all".to_owned() }));
         }
         Action::Connect => {
             app.ui.node = 3;

@@ -95,6 +95,7 @@ mod peers;
 mod pointer;
 mod problems;
 mod properties;
+mod rumors;
 mod selection;
 mod single_node;
 mod stage;

@@ -99,6 +99,14 @@ impl RunState {
         flaws
     }
 
+    pub(super) fn rumor_senders(&self) -> SmallMap<u64, String> {
+        let mut senders = SmallMap::new();
+        for network in std::iter::once(self).chain(&self.networks.others) {
+            network.fold.relays.list_rumor_senders(&network.fold.names, &mut senders);
+        }
+        senders
+    }
+
     /// The past of each network in a snapshot of this state.
     pub(super) fn pasts(&mut self, snapshot: &Snapshot) -> Vec<Past> {
         let mut pasts = vec![self.past(snapshot)];

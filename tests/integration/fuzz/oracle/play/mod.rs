@@ -39,7 +39,11 @@ impl Table<'_> {
     pub(super) fn choose(&mut self, entry: &str) {
         let (column, row) = self.find("n3   ");
         self.respond(&Gesture::RightClick { column, row });
-        self.click(entry).or_else(|| self.click("Enter applies")).unwrap().unwrap();
+        let answer = self.click(entry);
+        if self.screen().contains("Spread a rumor from") {
+            self.type_in("hello all");
+        }
+        answer.or_else(|| self.click("Enter applies")).unwrap().unwrap();
     }
 }
 
@@ -60,7 +64,7 @@ fn clicks_get_a_node_banned_and_bring_it_back() {
 #[test]
 fn message_and_payment_travel_over_the_map_and_stay_in_the_list() {
     play(2, (130, 40), |table| {
-        table.choose("Send a message");
+        table.type_in("jjj:publish\n").unwrap().unwrap();
         table.await_line(1, "Your message has reached 8 of 8 nodes, the last after 4 hops");
         table.assert_shows("your message in slow motion");
         assert!(table.screen().lines().take(18).any(|row| row.contains('★')), "{}", table.screen());
@@ -76,6 +80,24 @@ fn message_and_payment_travel_over_the_map_and_stay_in_the_list() {
         table.press(KeyCode::Char('G'));
         table.assert_shows("★ your message");
         table.assert_shows("★ n3 paid n5 1.50");
+    });
+}
+
+#[test]
+fn every_node_shows_a_rumor_with_the_peer_that_it_came_through() {
+    play(2, (200, 55), |table| {
+        // Without this link, the ring has only one way to each node.
+        table.type_in(":unlink n0 n7\n").unwrap().unwrap();
+        table.pass(Duration::from_secs(10));
+        table.type_in("Mn5 owes me\n").unwrap().unwrap();
+        table.pass(Duration::from_secs(60));
+
+        for node in 1..8 {
+            table.type_in(&format!(":n{node}\n"));
+            let screen = table.screen();
+            let row = screen.lines().find(|row| row.contains("★ n0 \"n5 owes me\""));
+            assert!(row.is_some_and(|row| row.contains(&format!("n{} → n{node} ", node - 1))), "{screen}");
+        }
     });
 }
 
@@ -149,7 +171,7 @@ fn chain_says_while_the_difficulty_is_adjusting() {
 #[test]
 fn undo_passes_over_a_message_and_does_what_the_footer_says() {
     play(6, (80, 24), |table| {
-        for keys in ["p\n", "T", "jjjM"] {
+        for keys in ["p\n", "T", "jjjMhello\n"] {
             table.type_in(keys).unwrap().unwrap();
         }
         table.pass(FRAME);
@@ -178,6 +200,9 @@ fn act_at_random(table: &mut Table<'_>, rng: &mut ChaCha8Rng) {
     if table.screen().contains("Pay from") {
         let receiver = table.shown.nodes[0].name.clone();
         answer = table.type_in(&format!("{receiver}\n1.50\n"));
+    }
+    if table.screen().contains("Spread a rumor from") {
+        answer = table.type_in("hello all\n");
     }
     if answer.is_none() && table.screen().contains("Esc cancels") {
         answer = table.press(KeyCode::Enter);

@@ -2,7 +2,7 @@
 
 mod trace;
 
-use crate::state::limits::RELAYS;
+use crate::state::limits::{RELAYS, RUMORS, RUMORS_OF_SENDER};
 use crate::state::model::{Relay, RelayKind};
 use crate::state::topics::bounded::push_bounded;
 use crate::state::topics::context::Context;
@@ -13,6 +13,7 @@ use crate::state::topics::sync::{SyncState, is_history};
 use crate::state::topics::time::RunTime;
 use rumormill_node::chain::NodeId;
 use rumormill_node::proto::{ConnectionId, DropReason, Event};
+use rumormill_node::small_map::SmallMap;
 use rumormill_node::util::RecentIds;
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
@@ -30,6 +31,12 @@ pub(crate) struct Relays {
 enum Entry {
     Trace(Box<Trace>),
     Note(Shared<Note, Relay>),
+}
+
+impl Entry {
+    fn rumor_origin(&self) -> Option<NodeId> {
+        if let Self::Trace(trace) = self { trace.rumor_origin } else { None }
+    }
 }
 
 /// An entry that is not traced, such as a ban.
@@ -87,6 +94,11 @@ impl Relays {
             Event::Published { id, topic, kind, from, .. } => {
                 self.add_arrival(Item::Message { id: *id, topic, kind }, arrival(source(*from, connections, context.names)));
             }
+            Event::Rumor { id, origin, text } if let Some(trace) = find(&mut self.lists, &id.0) => {
+                trace.set_rumor(*origin, text);
+                self.limit_rumors(RUMORS_OF_SENDER, &|other| other == *origin);
+                self.limit_rumors(RUMORS, &|_| true);
+            }
             Event::Relayed { id, to } if let Some(trace) = find(&mut self.lists, &id.0) => trace.add_receivers(to, connections),
             Event::Dropped { id, reason, .. } if let Some(trace) = find(&mut self.lists, &id.0) => trace.add_drop(*reason),
             Event::BlockInvalid { id, .. } if let Some(trace) = find(&mut self.lists, &id.0) => {
@@ -103,8 +115,36 @@ impl Relays {
         }
 
         // If the item was seen before, its trace has been displaced, and a late arrival doesn't start a new one.
-        if self.seen.insert(&item.id()) {
-            push_bounded(&mut self.lists[list], Entry::Trace(Box::new(Trace::new(item, arrival))), RELAYS[list]);
+        if !self.seen.insert(&item.id()) {
+            return;
+        }
+
+        let entries = &mut self.lists[list];
+        if entries.len() >= RELAYS[list]
+            && let Some(oldest) = entries.iter().position(|entry| entry.rumor_origin().is_none())
+        {
+            entries.remove(oldest);
+        }
+        push_bounded(entries, Entry::Trace(Box::new(Trace::new(item, arrival))), RELAYS[list]);
+    }
+
+    /// Drops the rumor that exceeds the limit for some senders.
+    fn limit_rumors(&mut self, limit: usize, is_sender: &dyn Fn(NodeId) -> bool) {
+        let entries = &mut self.lists[list_of(RelayKind::Message)];
+        let mut theirs = entries.iter().enumerate().filter(|(_, entry)| entry.rumor_origin().is_some_and(is_sender));
+        if let Some((oldest, _)) = theirs.nth_back(limit) {
+            entries.remove(oldest);
+        }
+    }
+
+    /// Adds the name of each rumor's sender, by the key of its relay.
+    pub(crate) fn list_rumor_senders(&self, names: &Names, senders: &mut SmallMap<u64, String>) {
+        for entry in &self.lists[list_of(RelayKind::Message)] {
+            if let Entry::Trace(trace) = entry
+                && let Some(sender) = trace.rumor_sender(names)
+            {
+                senders.insert(trace.key, sender);
+            }
         }
     }
 

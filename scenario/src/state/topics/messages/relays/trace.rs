@@ -9,7 +9,7 @@ use crate::state::topics::peers::{Connections, Drops};
 use crate::state::topics::time::RunTime;
 use crate::values::format::percentile;
 use rumormill_node::chain::{BlockId, Hash256, NodeId, TxId};
-use rumormill_node::proto::{ConnectionId, DropReason};
+use rumormill_node::proto::{ConnectionId, DropReason, rumor};
 use rumormill_node::util::{id_prefix, sanitize};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
@@ -73,12 +73,14 @@ pub(super) struct Arrival {
 #[derive(Clone, Default, Serialize, Deserialize)]
 pub(super) struct Trace {
     /// The [`id_prefix`] of the item.
-    key: u64,
+    pub key: u64,
     kind: RelayKind,
     short_id: String,
     height: Option<u64>,
     miner: Option<NodeId>,
     note: String,
+    /// Whom a rumor claims to come from. Its text is the note.
+    pub rumor_origin: Option<NodeId>,
     /// The time of the first arrival.
     at: RunTime,
     /// All nodes that have the item, each with its source.
@@ -128,6 +130,20 @@ impl Trace {
 
     pub(super) fn is_of(&self, id: &[u8; 32]) -> bool {
         self.key == id_prefix(id)
+    }
+
+    pub(super) fn set_rumor(&mut self, origin: NodeId, text: &str) {
+        self.rumor_origin = Some(origin);
+        // A recording or a watched node can report anything.
+        self.note = rumor::printable(text);
+    }
+
+    pub(super) fn rumor_sender(&self, names: &Names) -> Option<String> {
+        let origin = self.rumor_origin?;
+        let source = names.index_of(&origin).and_then(|node| self.arrivals.get(&node));
+        // A node doesn't learn its own rumor from a peer.
+        let is_forged = matches!(source, Some(Source::Node(_) | Source::ExternalPeer(_)));
+        Some(if is_forged { "someone".to_owned() } else { names.peer(&origin) })
     }
 
     /// Only the first arrival at each node counts.

@@ -1,0 +1,35 @@
+//! A line that somebody has typed for everyone to read. It is an ordinary published message, so nodes that don't show it still relay it.
+
+use super::Command;
+use crate::util::sanitize;
+
+/// The protocol that the message names.
+pub const TOPIC: &str = "rumor";
+/// Its name within that protocol.
+pub const KIND: &str = "text";
+/// The most characters that are shown: two rows of a small screen, beside the names.
+pub const MAX_LENGTH: usize = 80;
+
+/// The command that publishes a text.
+pub fn command(text: &str) -> Command {
+    Command::Publish { topic: TOPIC.to_owned(), kind: KIND.to_owned(), data: text.into() }
+}
+
+/// What a published message says, if it is a rumor.
+pub(super) fn text_of(topic: &str, kind: &str, data: &[u8]) -> Option<String> {
+    if topic != TOPIC || kind != KIND {
+        return None;
+    }
+    let text = str::from_utf8(data).ok()?.trim();
+    (!text.is_empty()).then(|| printable(text))
+}
+
+/// One short line without control characters.
+pub fn printable(text: &str) -> String {
+    let mut line: String = text.chars().take(MAX_LENGTH).collect();
+    if line.len() < text.len() {
+        line.pop();
+        line.push('…');
+    }
+    sanitize(&line)
+}
