@@ -21,6 +21,8 @@ const GUESSES: &[(&str, &str, &str)] = &[
     ("rumormill", "version -v", "use `rumormill --version`"),
     ("rumormill node", "config", "`rumormill node --print-config` prints a node's settings"),
     ("rumormill node cluster", "stop kill down", "stop a node or a cluster with `rumormill stop`"),
+    ("rumormill node", "reset clean clear wipe purge --reset --clean --fresh --wipe", "to start over, stop the node and run `rumormill store reset 8080`, with its port or its data directory"),
+    ("cluster", "reset --reset --clean --fresh --wipe", "a cluster always starts over, unless it has a `--data-dir`. Reset that with `rumormill store reset lab`"),
     ("node cluster", "status", "check on a node with `rumormill status`"),
     ("node cluster", "start run up", "leave out this word: the command starts by itself"),
     ("node cluster", "--daemon --detach --background -d", "use `--headless`, and let your shell or a service manager run it in the background"),

@@ -51,7 +51,11 @@ fn wrong_guess_gets_the_right_command_and_no_other() {
         ("watch --port 1", "without an option"),
         ("preset validate", "choose one of list, show, check"),
         ("store check --data-dir lab", "`rumormill store check lab`"),
-        ("store check 8081", "with --port"),
+        ("store check nowhere", "or a node's port"),
+        ("reset", "`rumormill store reset 8080`"),
+        ("reset 8081", "`rumormill store reset 8080`"),
+        ("node 0 --reset", "`rumormill store reset 8080`"),
+        ("cluster --reset", "`rumormill store reset lab`"),
         ("lesson one", "`rumormill lesson` lists them"),
         ("web --listen 8000", "as in 127.0.0.1:8000"),
     ] {

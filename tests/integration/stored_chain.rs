@@ -1,12 +1,13 @@
 //! `rumormill store`: checks, compacts and resets the stored chain of a node.
 
-use crate::common::background::{output_of, run_in};
+use crate::common::background::{output_of, run_in, start_in};
 use crate::common::lab::{self, error_of, json_of, up};
 use crate::common::released::released;
 use crate::common::{rumormill, run};
 use flate2::read::GzDecoder;
 use rumormill_node::store::DataDirectory;
 use std::fs::{self, File};
+use std::net::TcpListener;
 use std::path::Path;
 
 fn store(arguments: &[&str], directory: &Path) -> (Option<i32>, String, String) {
@@ -91,7 +92,7 @@ fn cluster_is_maintained_as_a_whole_or_node_by_node() {
     assert_eq!((code, output), (Some(1), format!("n2: {intact}")));
     assert!(errors.contains("`rumormill store reset lab/n1`"), "{errors}");
 
-    output_of(home, "store reset lab/n1");
+    assert!(output_of(home, "store reset lab/n1").contains("`rumormill store reset lab`"));
     let _resumed = up(home, "lab", "");
     assert_eq!(json_of(home, "rpc chain_tip --node lab")["height"], 2);
 }
@@ -110,4 +111,58 @@ fn reset_works_whatever_is_damaged() {
     for node in ["n0", "n1", "n2"].map(|node| home.join("lab").join(node)) {
         assert!(!node.join("chain.redb").exists() && node.join("chain.redb.old-1").exists(), "{}", node.display());
     }
+}
+
+fn free_port() -> u16 {
+    TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap().port()
+}
+
+/// Runs a node until it has stored some blocks.
+fn leave_chain(home: &Path, port: u16, options: &str, blocks: u32) {
+    let _node = start_in(home, format!("node {port} --no-mine {options}").trim());
+    output_of(home, &format!("status {port} --wait"));
+    output_of(home, &format!("rpc mining_mine blocks={blocks} --node {port}"));
+    output_of(home, &format!("stop {port}"));
+}
+
+#[test]
+fn port_names_the_store_of_the_node_that_ran_there() {
+    let home = lab::home();
+    let home = home.path();
+    let port = free_port();
+    leave_chain(home, port, "--data-dir own", 2);
+
+    for host in ["", ":", "127.0.0.1:", "localhost:"] {
+        assert!(output_of(home, &format!("store check {host}{port}")).contains("up to height 2"));
+    }
+    error_of(home, &format!("store reset elsewhere:{port}"), 2);
+    error_of(home, &format!("store reset {port} --network other"), 2);
+    error_of(home, "store reset 65536", 2);
+
+    let output = output_of(home, &format!("store reset {port}"));
+    assert!(output.contains("Peers will bring the old chain back"), "{output}");
+    assert!(output.contains("--network"), "{output}");
+    assert!(home.join("own/chain.redb.old-1").exists());
+}
+
+#[test]
+fn ambiguous_port_never_resets_another_store() {
+    let home = lab::home();
+    let home = home.path();
+    let port = free_port();
+    let reset = format!("store reset {port}");
+    leave_chain(home, port, "", 2);
+    assert!(output_of(home, &format!("store check {port}")).contains("up to height 2"));
+
+    leave_chain(home, port, "--data-dir own", 3);
+    assert!(error_of(home, &reset, 2).contains("several nodes"));
+
+    let namesake = home.join(port.to_string());
+    fs::rename(home.join("own"), &namesake).unwrap();
+    let (_, output, errors) = run_in(home, &reset);
+    assert!(output.contains("3 blocks"), "{output}");
+    assert!(errors.contains(&format!("write :{port}")), "{errors}");
+
+    error_of(home, &reset, 2);
+    assert!(output_of(home, &format!("store check :{port}")).contains("up to height 2"));
 }

@@ -1,9 +1,10 @@
 //! `rumormill store`: maintains the stored chain of a node, or those of a cluster's nodes, while they don't run.
 
 mod reset;
+mod target;
 
 use crate::config::values::{self, ChainName};
-use crate::config::{NetworkName, chain_spec, data_directories};
+use crate::config::{NetworkName, chain_spec};
 use crate::error::CliError;
 use crate::lookup::ClusterPath;
 use crate::output::{write_stderr, write_stdout};
@@ -20,7 +21,7 @@ pub(super) enum StoreCommand {
     #[command(after_help = "\
 Examples:
   Check the node on port 8080, or the one with this data directory:
-    rumormill store check
+    rumormill store check 8080
     rumormill store check ~/nodes/a
   Check all nodes of the cluster in the directory lab, or one of them:
     rumormill store check lab
@@ -33,16 +34,17 @@ Examples:
 All blocks stay. Correct the protocol first, or it makes the same block final again.
 
 Examples:
-  rumormill store clear-finality --port 8081")]
+  rumormill store clear-finality 8081")]
     ClearFinality(StoreArguments),
-    /// Move the stored chain aside, so that the node downloads it again. The node keeps its key
+    /// Move the stored chain aside, to start over or to download it again. The node keeps its key
     #[command(after_help = "\
 The node forgets its final block, its pending payments and what its protocols have stored, such as their votes.
+Peers will bring the old chain back. To start over, stop and reset them all, or give your nodes a new --network.
 Nothing is deleted: to undo the reset, rename the old file back.
 The directory of a cluster resets all of its nodes, so the cluster starts over. To repair one node, name it, as in lab/n2.
 
 Examples:
-  rumormill store reset --port 8081
+  rumormill store reset 8081
   rumormill store reset ~/nodes/a")]
     Reset(StoreArguments),
     /// List what a store contains, for `store reset`
@@ -52,10 +54,10 @@ Examples:
 
 #[derive(Debug, clap::Args)]
 pub(super) struct StoreArguments {
-    /// Data directory of a node, of a cluster, or of one of its nodes [default: the one for --port]
-    #[arg(value_name = "DIR")]
+    /// A node's port, or the data directory of a node, of a cluster, or of one of its nodes [default: the one for --port]
+    #[arg(value_name = "PORT|DIR")]
     directory: Option<PathBuf>,
-    /// The node's port
+    /// Use this port's default data directory
     #[arg(long, value_name = "PORT", value_parser = values::port, default_value = "8080")]
     port: u16,
     /// Chain that the store must contain [default: any]
@@ -67,11 +69,8 @@ pub(super) struct StoreArguments {
 }
 
 impl StoreArguments {
-    fn path(&self) -> Result<PathBuf, StoreError> {
-        match &self.directory {
-            Some(path) => Ok(path.clone()),
-            None => Ok(data_directories(self.network.as_ref(), self.port)?.into_iter().next().unwrap_or_default()),
-        }
+    fn stores(&self) -> Result<Stores, CliError> {
+        Stores::at(&self.path()?)
     }
 
     fn open(&self, directory: &DataDirectory) -> Result<DiskStore, StoreError> {
@@ -84,12 +83,14 @@ impl StoreArguments {
 
 pub(super) fn run(command: &StoreCommand) -> Result<ExitCode, CliError> {
     match command {
-        StoreCommand::Check(arguments) => for_each_store(arguments, &|directory| check(arguments.open(directory)?)),
-        StoreCommand::Compact(arguments) => for_each_store(arguments, &|directory| compact(arguments.open(directory)?)),
-        StoreCommand::ClearFinality(arguments) => {
-            for_each_store(arguments, &|directory| clear_finality(arguments.open(directory)?))
+        StoreCommand::Check(arguments) => for_each_store(&arguments.stores()?, &|directory| check(arguments.open(directory)?)),
+        StoreCommand::Compact(arguments) => {
+            for_each_store(&arguments.stores()?, &|directory| compact(arguments.open(directory)?))
         }
-        StoreCommand::Reset(arguments) => for_each_store(arguments, &reset::reset),
+        StoreCommand::ClearFinality(arguments) => {
+            for_each_store(&arguments.stores()?, &|directory| clear_finality(arguments.open(directory)?))
+        }
+        StoreCommand::Reset(arguments) => reset_all(&arguments.stores()?),
         StoreCommand::Contents { directory } => {
             reset::print_contents(directory)?;
             Ok(ExitCode::SUCCESS)
@@ -100,14 +101,13 @@ pub(super) fn run(command: &StoreCommand) -> Result<ExitCode, CliError> {
 /// Does something to the store in a directory, and returns the text for the user.
 type Action<'a> = &'a dyn Fn(&DataDirectory) -> Result<String, StoreError>;
 
-/// Acts on each store that the arguments name. One that fails doesn't keep the others from their turn.
-fn for_each_store(arguments: &StoreArguments, action: Action<'_>) -> Result<ExitCode, CliError> {
-    let path = arguments.path().map_err(|error| CliError::Runtime(explain(&error, Path::new(""))))?;
-    let stores = Stores::at(&path)?;
-
+/// Acts on each store. One that fails doesn't keep the others from their turn.
+fn for_each_store(stores: &Stores, action: Action<'_>) -> Result<ExitCode, CliError> {
     // A running cluster may start any of its nodes, even one whose directory is free now.
-    let locked = stores.cluster.as_deref().map(lock_directory).transpose();
-    let _cluster = locked.map_err(|error| CliError::Runtime(explain(&error, &path)))?;
+    let _cluster = match &stores.cluster {
+        Some(path) => Some(lock_directory(path).map_err(|error| CliError::Runtime(explain(&error, path)))?),
+        None => None,
+    };
 
     let mut exit_code = ExitCode::SUCCESS;
     for directory in &stores.directories {
@@ -119,6 +119,14 @@ fn for_each_store(arguments: &StoreArguments, action: Action<'_>) -> Result<Exit
                 exit_code = ExitCode::FAILURE;
             }
         }
+    }
+    Ok(exit_code)
+}
+
+fn reset_all(stores: &Stores) -> Result<ExitCode, CliError> {
+    let exit_code = for_each_store(stores, &reset::reset)?;
+    if exit_code == ExitCode::SUCCESS {
+        write_stdout(&reset::advice(stores.cluster.as_deref()));
     }
     Ok(exit_code)
 }
@@ -143,7 +151,7 @@ impl Stores {
         stores.directories.retain(|directory| has_store(directory));
         if stores.directories.is_empty() {
             return Err(CliError::Usage(format!(
-                "there is no chain in {}. Give the data directory of a node or a cluster that has run, or a node's port with --port",
+                "there is no chain in {}. Give the data directory of a node or a cluster that has run, or a node's port",
                 path.display()
             )));
         }

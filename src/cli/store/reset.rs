@@ -3,6 +3,8 @@
 //! It is the remedy for any damage, and some damage crashes the database library or sends it into a loop. So only a child process
 //! reads the store, and the reset goes on without its answer.
 
+use super::has_store;
+use crate::lookup::node_directories;
 use crate::output::write_stdout;
 use crate::own_path::own_path;
 use rumormill_node::chain::Stored;
@@ -10,6 +12,7 @@ use rumormill_node::small_map::SmallMap;
 use rumormill_node::store::limits::CHAIN_FILE;
 use rumormill_node::store::{DataDirectory, DiskStore, Store, StoreError};
 use rumormill_scenario::values::format::plural;
+use rumormill_scenario::values::shell;
 use std::io;
 use std::path::Path;
 use std::process::{Command, Stdio};
@@ -36,6 +39,23 @@ pub(super) fn reset(directory: &DataDirectory) -> Result<String, StoreError> {
          To undo this, stop the node and rename that file to {CHAIN_FILE}.\n",
         old.display()
     ))
+}
+
+/// How to keep the old chain from coming back after a reset. `cluster` is the directory of the one that the stores belonged to.
+pub(super) fn advice(cluster: Option<&Path>) -> String {
+    let Some(cluster) = cluster else {
+        return "\nPeers will bring the old chain back. To start over, do one of these:\n".to_owned()
+            + &as_list(&[
+                "stop and reset all the other nodes too, before you start any of them".to_owned(),
+                "start your nodes on a new network, by adding `--network take2` to each".to_owned(),
+            ]);
+    };
+    if !node_directories(cluster).iter().any(|node| has_store(node)) {
+        return String::new();
+    }
+
+    let reset = shell::join(&["rumormill", "store", "reset", &cluster.to_string_lossy()]);
+    format!("\nPeers will bring the old chain back. To start over, reset them all with `{reset}`.\n")
 }
 
 /// `None` if the store can't be read.
