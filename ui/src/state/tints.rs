@@ -12,53 +12,123 @@ const MAX_COLORED_NODES: usize = 2 * NODE_COLORS;
 /// Real peers whose color is remembered after they have left.
 const REMEMBERED_PEERS: usize = 256;
 
-/// The colors by name, because paths and sentences have only names.
 #[derive(Debug, Default)]
-pub(crate) struct Tints(SmallMap<String, Tint>);
+pub(crate) struct Tints {
+    /// Paths and sentences have only names.
+    by_name: SmallMap<String, Tint>,
+    /// The real nodes that have got a color, oldest first.
+    known: Vec<Colored>,
+}
+
+#[derive(Debug)]
+struct Colored {
+    name: String,
+    id: String,
+    color: usize,
+}
+
+/// A real node in a snapshot.
+struct Seen<'a> {
+    name: &'a str,
+    id: &'a str,
+    address: &'a str,
+    has_left: bool,
+}
 
 impl Tints {
     pub(crate) fn get(&self, name: &str) -> Tint {
-        self.0.get(name).copied().unwrap_or_default()
+        self.by_name.get(name).copied().unwrap_or_default()
     }
 
     /// `planned` is the number of nodes that the run began with. Nodes that are added do not change the colors of the others.
     pub(crate) fn update(&mut self, snapshot: &Snapshot, planned: usize) {
         if !snapshot.is_single() && snapshot.kind != RunKind::Watch {
-            self.0 = of_cluster(&snapshot.nodes, planned);
+            self.by_name = of_cluster(&snapshot.nodes, planned);
             return;
         }
 
-        if self.0.len() > REMEMBERED_PEERS + snapshot.nodes.iter().map(|node| node.peers.len() + 1).sum::<usize>() {
-            self.0.clear();
-        }
-        for node in &snapshot.nodes {
-            self.add(&node.name, &node.id, &node.address);
-        }
-        // A node that listens on all interfaces has the color that its peers give it.
-        for node in &snapshot.nodes {
-            for peer in node.peers.iter().filter(|peer| peer.is_ready) {
-                self.add(&peer.name, &peer.id, &peer.address);
-            }
-            for peer in &node.absent_peers {
-                self.add(&peer.name, peer.id.as_deref().unwrap_or_default(), &peer.address);
+        let all = real_nodes(snapshot);
+        for seen in &all {
+            if !matches!(self.get(seen.name), Tint::Numbered(_)) {
+                self.add(seen, &all);
             }
         }
+        self.forget_oldest(&all);
+
         if snapshot.is_single() {
-            self.0.extend(snapshot.nodes.iter().map(|node| (node.name.clone(), Tint::Own)));
+            self.by_name.extend(snapshot.nodes.iter().map(|node| (node.name.clone(), Tint::Own)));
         }
     }
 
-    /// The color of a real node depends only on that node, so that it is the same on every dashboard. On this machine it comes from
-    /// the port, which keeps neighbors apart. Elsewhere all nodes may have the same port.
-    fn add(&mut self, name: &str, id: &str, address: &str) {
-        let Ok(id) = id.parse::<AccountId>() else { return };
-        let number = match address.parse::<SocketAddr>() {
-            Ok(address) if address.ip().is_loopback() => usize::from(address.port()),
-            Ok(address) if address.ip().is_unspecified() && self.0.contains_key(name) => return,
-            _ => usize::from(id.0[id.0.len() - 1]),
+    fn add(&mut self, seen: &Seen<'_>, all: &[Seen<'_>]) {
+        let Some(favorite) = seen.favorite_color() else { return };
+        let color = match self.known.iter().find(|known| known.id == seen.id) {
+            Some(renamed) => renamed.color,
+            None => self.rarest_color(favorite, all),
         };
-        self.0.insert(name.to_owned(), Tint::Numbered(number % NODE_COLORS));
+
+        self.known.retain(|known| known.name != seen.name);
+        self.known.push(Colored { name: seen.name.to_owned(), id: seen.id.to_owned(), color });
+        self.by_name.insert(seen.name.to_owned(), Tint::Numbered(color));
     }
+
+    /// The colors of nodes that have left are avoided too, because those may return.
+    fn rarest_color(&self, favorite: usize, all: &[Seen<'_>]) -> usize {
+        let mut present = [0_usize; NODE_COLORS];
+        for seen in all.iter().filter(|seen| !seen.has_left) {
+            if let Tint::Numbered(color) = self.get(seen.name) {
+                present[color % NODE_COLORS] += 1;
+            }
+        }
+
+        let mut ever = [0_usize; NODE_COLORS];
+        for known in &self.known {
+            ever[known.color] += 1;
+        }
+
+        let colors = (favorite..NODE_COLORS).chain(0..favorite);
+        colors.min_by_key(|color| (present[*color], ever[*color])).unwrap_or(favorite)
+    }
+
+    fn forget_oldest(&mut self, all: &[Seen<'_>]) {
+        while self.known.len() > REMEMBERED_PEERS + all.len()
+            && let Some(oldest) = self.known.iter().position(|known| all.iter().all(|seen| seen.name != known.name))
+        {
+            self.by_name.remove(&self.known.remove(oldest).name);
+        }
+    }
+}
+
+impl Seen<'_> {
+    /// It depends only on that node, so that dashboards agree wherever it is free. On this machine it comes from the port, which keeps
+    /// neighbors apart. Elsewhere all nodes may have the same port.
+    fn favorite_color(&self) -> Option<usize> {
+        let AccountId([.., last_byte]) = self.id.parse().ok()?;
+        let number = match self.address.parse::<SocketAddr>() {
+            Ok(address) if address.ip().is_loopback() => usize::from(address.port()),
+            _ => usize::from(last_byte),
+        };
+        Some(number % NODE_COLORS)
+    }
+}
+
+/// Peers come first, so that a node that listens on all interfaces has the color that its peers give it.
+fn real_nodes(snapshot: &Snapshot) -> Vec<Seen<'_>> {
+    let mut all = Vec::new();
+    for peer in snapshot.nodes.iter().flat_map(|node| &node.peers).filter(|peer| peer.is_ready) {
+        all.push(Seen { name: &peer.name, id: &peer.id, address: &peer.address, has_left: false });
+    }
+
+    if !snapshot.is_single() {
+        for node in &snapshot.nodes {
+            all.push(Seen { name: &node.name, id: &node.id, address: &node.address, has_left: false });
+        }
+    }
+
+    for peer in snapshot.nodes.iter().flat_map(|node| &node.absent_peers) {
+        all.push(Seen { name: &peer.name, id: peer.id.as_deref().unwrap_or_default(), address: &peer.address, has_left: true });
+    }
+    all
 }
 
 /// With more nodes than colors, the colors go to their groups.
@@ -76,6 +146,7 @@ fn of_cluster(nodes: &[Node], planned: usize) -> SmallMap<String, Tint> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use rumormill_node::proto::Event;
     use rumormill_scenario::state::model::Direction;
     use rumormill_scenario::testing::run::{Run, id};
     use rumormill_scenario::testing::snapshots;
@@ -85,6 +156,7 @@ mod tests {
         let colors = |kind, order: &[u32]| {
             let mut run = Run::of_kind(kind, if kind == RunKind::Node { &["ann"] } else { &["ann", "ben"] }, 1_700_000_000);
             run.started(0, 0, 0);
+            run.event(0, 0, Event::Listening { address: ([127, 0, 0, 1], 8_000).into() });
             let mut tints = Tints::default();
             for peer in order {
                 run.connect_end(100, 0, id(*peer), (*peer).into(), Direction::Inbound);
@@ -102,11 +174,62 @@ mod tests {
     #[test]
     fn colors_of_a_large_cluster_go_to_its_groups() {
         let tints = |snapshot: Snapshot| {
-            let tints = Tints(of_cluster(&snapshot.nodes, snapshot.nodes.len()));
+            let tints = Tints { by_name: of_cluster(&snapshot.nodes, snapshot.nodes.len()), ..Tints::default() };
             ["n0", "n1", "n5", "n99"].map(|name| tints.get(name))
         };
         assert_eq!(tints(snapshots::cluster(100, snapshots::TICK)), [Tint::Plain; 4]);
         let (europe, america) = (Tint::Numbered(1), Tint::Numbered(2));
         assert_eq!(tints(snapshots::regions(snapshots::TICK)), [europe, europe, Tint::Adversary, america]);
+    }
+
+    /// A single node with peers on other machines, whose ids all end with the same byte.
+    fn with_peers(numbers: impl IntoIterator<Item = usize>) -> Snapshot {
+        let mut snapshot = snapshots::single_node(snapshots::TICK);
+        let node = &mut snapshot.nodes[0];
+        let mut peer = node.peers[0].clone();
+        node.peers.clear();
+        node.absent_peers.clear();
+
+        for number in numbers {
+            peer.name = format!("p{number}");
+            peer.id = id(number as u32).to_string();
+            peer.address = "192.0.2.7:8080".to_owned();
+            node.peers.push(peer.clone());
+        }
+        snapshot
+    }
+
+    #[test]
+    fn peers_share_no_color_while_others_are_free() {
+        let mut tints = Tints::default();
+        tints.update(&with_peers(0..=NODE_COLORS), 1);
+
+        let colors: Vec<Tint> = (0..NODE_COLORS).map(|number| tints.get(&format!("p{number}"))).collect();
+        for color in 0..NODE_COLORS {
+            assert!(colors.contains(&Tint::Numbered(color)), "{colors:?}");
+        }
+        assert!(colors.contains(&tints.get(&format!("p{NODE_COLORS}"))));
+    }
+
+    #[test]
+    fn peer_keeps_its_color_through_an_absence_many_visitors_and_a_new_name() {
+        let mut tints = Tints::default();
+        tints.update(&with_peers([0, 1]), 1);
+        let color = tints.get("p1");
+
+        tints.update(&with_peers([0, 2]), 1);
+        assert_ne!(tints.get("p2"), color);
+
+        for visitor in 3..2 * REMEMBERED_PEERS {
+            tints.update(&with_peers([visitor, 1]), 1);
+            assert_eq!(tints.get("p1"), color);
+            assert_ne!(tints.get(&format!("p{visitor}")), color);
+        }
+        assert_eq!(tints.get("p0"), Tint::Plain, "it is forgotten");
+
+        let mut renamed = with_peers([1]);
+        renamed.nodes[0].peers[0].name = "bob".to_owned();
+        tints.update(&renamed, 1);
+        assert_eq!(tints.get("bob"), color);
     }
 }
