@@ -134,6 +134,7 @@ impl Fold {
                 self.learn_id(index, *id);
             }
             Event::Listening { address } => self.learn_address(index, *address, can_others_join),
+            Event::Connected { address, direction, .. } => self.names.note_connection(*address, *direction),
             Event::NewPeer { peer, agent, address, .. } => {
                 let has_new_name = self.names.learn(*peer, agent, *address);
                 if has_new_name {

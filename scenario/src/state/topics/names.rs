@@ -5,7 +5,7 @@ use crate::state::model::replace_ids;
 use crate::state::records::{NamedPeer, RunInfo};
 use crate::values::format::short_id;
 use rumormill_node::chain::{AccountId, NodeId};
-use rumormill_node::proto::Event;
+use rumormill_node::proto::{Direction, Event};
 use rumormill_node::small_map::SmallMap;
 use std::borrow::Cow;
 use std::collections::{HashMap, VecDeque};
@@ -84,6 +84,8 @@ pub struct Names {
     peers: HashMap<NodeId, Option<String>>,
     /// What peers are called after their handshakes, the oldest first.
     learned: VecDeque<(NodeId, String)>,
+    /// Where the latest inbound connections came from, the oldest first.
+    sources: VecDeque<SocketAddr>,
     /// Whether a block is named together with its stream.
     pub(crate) has_streams: bool,
 }
@@ -167,6 +169,7 @@ impl Names {
                 self.name_by_id(node, *id);
             }
             Event::Listening { address } => _ = self.name_by_port(node, *address, true),
+            Event::Connected { address, direction, .. } => self.note_connection(*address, *direction),
             Event::NewPeer { peer, agent, address, .. } => _ = self.learn(*peer, agent, *address),
             _ => {}
         }
@@ -176,20 +179,45 @@ impl Names {
         self.unnamed.contains_key(&index)
     }
 
+    /// A peer that doesn't say where it listens is reported with the address that it dialed from, which [`Names::learn`] must recognize.
+    pub(crate) fn note_connection(&mut self, address: SocketAddr, direction: Direction) {
+        if direction == Direction::Outbound {
+            return;
+        }
+        if self.sources.len() >= LEARNED_NAMES {
+            self.sources.pop_front();
+        }
+        self.sources.push_back(address);
+    }
+
     /// Calls a peer by the name in its user agent, or else by its address, which is only the port on this machine. A name is a
     /// claim: if another node has it, the start of the id is added. Returns whether the peer is neither observed nor in a class.
     pub fn learn(&mut self, id: NodeId, agent: &str, address: SocketAddr) -> bool {
         if self.ids.contains_key(&id) || self.peers.contains_key(&id) {
             return false;
         }
-        self.learned.retain(|(known, _)| *known != id);
+
+        let position = self.learned.iter().position(|(known, _)| *known == id);
+        let earlier = position.and_then(|position| self.learned.remove(position)).map(|(_, name)| name);
         let name = match split_agent(agent) {
             (_, Some(name)) if self.is_taken(name) => format!("{name}#{}", &id.to_string()[..4]),
             (_, Some(name)) => name.to_owned(),
-            (_, None) => address_name(address),
+            (_, None) => self.name_by_address(id, address, earlier),
         };
         self.remember(id, name);
         true
+    }
+
+    /// The port that a peer dials from changes with each connection, so it must not change the peer's name.
+    fn name_by_address(&self, id: NodeId, address: SocketAddr, earlier: Option<String>) -> String {
+        let only_dials = self.sources.contains(&address);
+        let host = address.ip().to_canonical().to_string();
+        match earlier {
+            Some(name) if only_dials || name == host || name == id.short() => name,
+            _ if !only_dials || address.ip().is_loopback() => address_name(address),
+            _ if host.len() > MAX_NAME || self.is_taken(&host) => id.short(),
+            _ => host,
+        }
     }
 
     fn remember(&mut self, id: NodeId, name: String) {
@@ -335,5 +363,29 @@ mod tests {
         assert_eq!(learn(&mut names, 3, "x (bob)", "127.0.0.1:3"), "bob#0303");
         assert_eq!(learn(&mut names, 2, "x (bob)", "127.0.0.1:2"), "bob", "it keeps its name when it returns");
         assert_eq!(learn(&mut names, 4, "x (You)", "127.0.0.1:4"), "You#0404");
+    }
+
+    /// A peer connects from an address, and doesn't say where it listens.
+    fn dial_in(names: &mut Names, number: u8, address: &str) -> String {
+        let peer = NodeId([number; 32]);
+        let connection = rumormill_node::proto::ConnectionId(1);
+        names.follow(0, &Event::Connected { connection, address: address.parse().unwrap(), direction: Direction::Inbound, peer });
+        learn(names, number, "x", address)
+    }
+
+    #[test]
+    fn peer_that_only_dials_keeps_its_name_when_it_reconnects() {
+        let mut names = Names::default();
+        for port in [40_001, 40_002] {
+            assert_eq!(dial_in(&mut names, 1, &format!("192.0.2.7:{port}")), "192.0.2.7");
+            assert_eq!(dial_in(&mut names, 2, &format!("192.0.2.7:{}", port + 10)), "02020202");
+            assert_eq!(dial_in(&mut names, 3, &format!("[2001:db8::1:2:34]:{port}")), "2001:db8::1:2:34");
+            assert_eq!(dial_in(&mut names, 4, &format!("[2001:db8::1:2:345]:{port}")), "04040404");
+            assert_eq!(dial_in(&mut names, 5, &format!("127.0.0.1:{port}")), ":40001");
+        }
+
+        assert_eq!(learn(&mut names, 1, "x", "192.0.2.7:8081"), "192.0.2.7", "it has begun to listen");
+        assert_eq!(learn(&mut names, 1, "x (bob)", "192.0.2.7:8081"), "bob");
+        assert_eq!(learn(&mut names, 5, "x", "127.0.0.1:8085"), ":8085");
     }
 }

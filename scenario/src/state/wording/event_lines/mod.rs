@@ -408,7 +408,8 @@ impl<W: Write> Lines<W> {
             Event::Listening { address } if self.format == Format::Plain => {
                 self.names.name_by_port(node, *address, true);
             }
-            Event::Connected { connection, peer, .. } => {
+            Event::Connected { connection, peer, address, direction } => {
+                self.names.note_connection(*address, *direction);
                 self.peers.insert((node, *connection), *peer);
             }
             Event::Disconnected { connection, .. } => {

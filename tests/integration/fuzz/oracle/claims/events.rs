@@ -148,11 +148,12 @@ fn sightings(exam: &Examination<'_>) -> Vec<Sighting> {
 }
 
 /// What a single node may call each of the others.
-fn aliases(exam: &Examination<'_>) -> Vec<(String, usize)> {
+pub(super) fn aliases(exam: &Examination<'_>) -> Vec<(String, usize)> {
     let mut aliases = Vec::new();
     if exam.view.only.is_some() {
         for (node, id) in exam.truth.ids.iter().enumerate() {
             aliases.push((address_name(exam.truth.simulation.address_of(node)), node));
+            aliases.push((exam.truth.simulation.address_of(node).ip().to_string(), node));
             aliases.push((id.short(), node));
         }
     }
