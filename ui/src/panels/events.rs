@@ -16,6 +16,8 @@ use std::time::Duration;
 const LAST_SIGN_OF_LIFE: Duration = Duration::from_secs(2);
 /// Columns by which a part is indented.
 const INDENT: usize = 2;
+/// Rows of one event. The sentence about lost rewards needs that many in a narrow panel.
+const MAX_ROWS: usize = 3;
 
 /// A row of the list.
 #[derive(Clone, Copy)]
@@ -76,6 +78,17 @@ fn is_logged(ui: &UiState, event: &RecentEvent) -> bool {
     event.time >= origin || reach.is_some_and(|reach| origin.since(event.time) <= reach.saturating_add(LAST_SIGN_OF_LIFE))
 }
 
+/// The last line has all the rest, so that it ends with an ellipsis when it is drawn.
+fn wrap_within(text: &str, columns: usize, rows: usize) -> Vec<&str> {
+    let mut lines = wrap(text, columns);
+    lines.truncate(rows);
+    lines.pop();
+
+    let rest = lines.iter().fold(text.trim(), |rest, line| rest[line.len()..].trim_start());
+    lines.push(rest);
+    lines
+}
+
 #[derive(Clone, Default)]
 pub(crate) struct Events {
     cursor: Cursor<Key>,
@@ -133,7 +146,7 @@ impl Events {
         Outcome::Open(Screen::LogAt { node: event.reporter, at: event.at })
     }
 
-    /// The newest events get a second row if they need it, as long as three events remain visible.
+    /// The newest events get more rows if they need them, as long as three events remain visible.
     pub(crate) fn draw(&mut self, ctx: &mut RenderContext<'_>, area: Rect) {
         let theme = ctx.theme;
         let events = self.rows(ctx.ui);
@@ -165,16 +178,13 @@ impl Events {
             end = position + 1;
             let Row { event, is_part, .. } = events[position];
             let indent = if is_part { INDENT } else { 0 };
-            let whole = &event.text;
-            let first = wrap(whole, columns.saturating_sub(indent))[0];
-            let second = whole.trim()[first.len()..].trim_start();
-            let is_wrapped = !second.is_empty() && spare_rows > 0 && rest.height > 1;
-            spare_rows -= usize::from(is_wrapped);
-            let (at, below) = layout::top(rest, 1 + u16::from(is_wrapped));
+            let room = MAX_ROWS.min(1 + spare_rows).min(rest.height.into());
+            let lines = wrap_within(&event.text, columns.saturating_sub(indent), room);
+            spare_rows -= lines.len() - 1;
+            let (at, below) = layout::top(rest, lines.len() as u16);
             rest = below;
             let when = ctx.ui.event_time(event);
             ctx.line(at).skip(1).right(time, &when, theme.label);
-            let lines = if is_wrapped { [first, second] } else { [whole.as_str(), ""] };
             for (row, line) in lines.into_iter().enumerate() {
                 let text = layout::left(layout::inset(layout::row(at, row)), (time + 2 + indent) as u16).1;
                 match event.severity {
@@ -188,5 +198,18 @@ impl Events {
             ctx.finish_row(at, ctx.active && position == selected, Hit::Row(position));
         }
         ctx.mark_cut(&(first..end), events.len());
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn last_row_of_an_event_has_the_rest() {
+        assert_eq!(wrap_within("one two six ten", 3, MAX_ROWS), ["one", "two", "six ten"]);
+        assert_eq!(wrap_within("one two", 3, MAX_ROWS), ["one", "two"]);
+        assert_eq!(wrap_within("one two", 3, 1), ["one two"]);
+        assert_eq!(wrap_within("", 0, 1), [""]);
     }
 }
