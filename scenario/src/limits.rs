@@ -90,7 +90,7 @@ pub const ALLOCATION: u64 = 1_000 * COIN;
 pub const MAX_PAYMENT: u64 = COIN;
 
 /// Largest payment that a single node generates with `--traffic`, in hundredths of a coin.
-pub const MAX_SAMPLE_PAYMENT: u64 = 25;
+pub const MAX_SAMPLE_PAYMENT: u64 = rumormill_node::proto::limits::SMALL_PAYMENT;
 
 /// The fee of a payment for which the user names none: the lowest one, in hundredths of a coin.
 pub const DEFAULT_FEE: u64 = 1;

@@ -58,6 +58,8 @@ const LEFT_OUT: &[&str] = &[
     "events_misbehaving",
     "events_pardoned",
     "events_rumor",
+    "events_rewards_lost",
+    "events_earlier_payment",
 ];
 
 /// The version in new rows.

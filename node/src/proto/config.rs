@@ -60,7 +60,8 @@ pub struct Config {
     pub preferred_miners: Arc<[AccountId]>,
     /// Whether the node emits [`Event::Transfers`](super::Event::Transfers) for received blocks too,
     /// [`Event::Payment`](super::Event::Payment) for the payments of others, [`Event::Relayed`](super::Event::Relayed) and
-    /// [`Event::Balances`](super::Event::Balances). For a node whose peers are not observed.
+    /// [`Event::Balances`](super::Event::Balances). For a node whose peers are not observed. It also reports its own
+    /// [lost rewards](super::Event::RewardsLost) and [earlier payments](super::Event::EarlierPayment).
     pub reports_transfers: bool,
     /// Whether the node counts the messages of each peer by kind, for [`Event::PeerMessages`](super::Event::PeerMessages).
     pub reports_peer_messages: bool,

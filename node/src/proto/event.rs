@@ -658,6 +658,34 @@ pub enum Event {
         /// Up to 80 characters, none of which is a control character.
         text: String,
     },
+    /// A reorg has dropped blocks that paid this node's account. Emitted after its [`Event::Reorg`], as soon as their fees are known,
+    /// and only with [`Config::reports_transfers`](super::Config).
+    RewardsLost {
+        /// As in the reorg.
+        depth: u64,
+        /// As in the reorg.
+        fork_height: u64,
+        /// How many of the dropped blocks paid the account.
+        blocks: u64,
+        /// Their rewards and fees, in the smallest unit.
+        amount: u64,
+        /// The store lacks some of them, so their fees aren't counted.
+        is_lower_bound: bool,
+        /// Whether the new chain has more work. Otherwise it has a final block, or has won a tie.
+        has_more_work: bool,
+    },
+    /// A payment of this node's account or its users that is no news: it comes from the store, or from an old block during a
+    /// download. Emitted in no particular order, and only with [`Config::reports_transfers`](super::Config).
+    EarlierPayment {
+        /// The transaction.
+        id: TxId,
+        /// Who paid whom how much.
+        transfer: Transfer,
+        /// What became of it.
+        status: PaymentStatus,
+        /// Whether the node remembers that a user submitted it.
+        is_kept: bool,
+    },
 }
 
 fn is_zero<T: Default + PartialEq>(value: &T) -> bool {

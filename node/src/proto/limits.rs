@@ -295,6 +295,16 @@ pub const MEMPOOL_EXPIRY_CHECK: Duration = Duration::from_secs(600);
 pub const KEPT_PAYMENTS: usize = 100_000;
 /// Blocks on top of a kept payment's block, after which the node stops to follow it. A deeper reorg returns it like any other payment.
 pub const KEPT_CONFIRMATIONS: u64 = 100;
+/// Earlier payments that a node reports of each kind: kept ones, small ones and others. A dashboard keeps as many.
+pub(crate) const EARLIER_PAYMENTS: usize = 256;
+/// The largest payment that may be an automatic one, in the smallest unit. Nothing else tells those from a user's.
+#[doc(hidden)]
+pub const SMALL_PAYMENT: u64 = 25;
+/// Stored blocks with payments that a node searches for its own after a start: 11 hours of a lab chain that is never idle.
+/// Unit tests cross lower limits, here and below.
+pub(crate) const SEARCHED_BLOCKS: usize = if cfg!(test) { 40 } else { 10_000 };
+/// It reads no further blocks once it has seen this many payments, which take about 40 MB on disk.
+pub(crate) const SEARCHED_PAYMENTS: usize = if cfg!(test) { 600 } else { 250_000 };
 /// Payments in the mempool that a node follows only to report them. A dashboard shows far fewer.
 pub const FOLLOWED_PAYMENTS: usize = 2_000;
 /// Followed payments that are not kept, with those of dropped blocks: two full blocks of the lab chain, about 8 MB.

@@ -1,5 +1,6 @@
 //! Follows payments into the blocks of the main chain, and out of those that a reorg drops.
 
+use super::earlier::report_downloaded;
 use super::review::{Spending, Spent};
 use super::{Payments, is_own, new_payment};
 use crate::chain::limits::LOAD_BATCH;
@@ -41,7 +42,17 @@ impl Payments {
             self.unread.extend(&reorg.missing);
             self.read_main_chain(cx, ledger, reorg.fork_height + 1);
         }
-        self.update(cx, ledger, mempool, connected, reorg.map_or(&[], |reorg| &reorg.disconnected))
+        let returned = self.update(cx, ledger, mempool, connected, reorg.map_or(&[], |reorg| &reorg.disconnected));
+
+        if cx.config.reports_transfers {
+            if let Some(reorg) = reorg {
+                self.lost_rewards.on_reorg(cx, ledger, reorg);
+            }
+            if !is_recent {
+                report_downloaded(cx, connected);
+            }
+        }
+        returned
     }
 
     /// Blocks were read from the store. Returns the same as [`Payments::on_new_tip`].
@@ -52,6 +63,7 @@ impl Payments {
         mempool: &mut Mempool,
         blocks: Vec<(BlockId, Option<Arc<Block>>)>,
     ) -> Vec<TxId> {
+        self.lost_rewards.on_loaded(cx, &blocks);
         self.loading = None;
         self.load_unread(cx);
         if self.loading.is_none() {

@@ -12,21 +12,29 @@
 //! against a rival leaves a record, so that users can name a payment by any of its versions, and a later block can correct it.
 //!
 //! `chain` follows the changes of the main chain, `reorgs` remembers those that are unfinished, and `review`
-//! derives the status of each payment.
+//! derives the status of each payment. For a dashboard, `earlier` finds the node's payments in old blocks, and `rewards` adds up what a
+//! reorg has cost it.
 
 mod chain;
+mod earlier;
 mod reorgs;
 mod review;
+mod rewards;
 
 use super::context::Context;
-use super::limits::{FOLLOWED_PAYMENTS, KEPT_PAYMENTS, REANNOUNCED, REANNOUNCEMENT, RETURNED_PAYMENTS, REVERSAL_WARNING};
+use super::limits::{
+    EARLIER_PAYMENTS, FOLLOWED_PAYMENTS, KEPT_PAYMENTS, REANNOUNCED, REANNOUNCEMENT, RETURNED_PAYMENTS, REVERSAL_WARNING,
+};
 use super::timers::Timer;
 use super::{Event, Failure, SubmitError, Time};
 use crate::chain::{
     AccountId, BlockId, Ledger, Mempool, Payment, PaymentChanges, PaymentStatus, PoolError, StoredPayments, Transaction,
     Transfer, TxId,
 };
+use crate::shared_sort::SharedSort;
+use earlier::EarlierPayments;
 use reorgs::UnfinishedReorgs;
+use rewards::LostRewards;
 use std::collections::{BTreeMap, VecDeque};
 use std::ops::RangeInclusive;
 use std::time::Duration;
@@ -87,6 +95,8 @@ pub(super) struct Payments {
     /// The request with which some of them are read from the store.
     pub(super) loading: Option<u64>,
     pub(super) reorgs: UnfinishedReorgs,
+    pub(super) earlier: EarlierPayments,
+    lost_rewards: LostRewards,
     /// Whether [`Timer::Reannounce`] is set.
     has_timer: bool,
 }
@@ -118,6 +128,21 @@ impl Payments {
         self.resume_reorgs(cx, ledger);
         if self.iter().any(|(_, payment)| payment.status == PaymentStatus::Unknown) {
             self.read_main_chain(cx, ledger, ledger.first_kept_block());
+        }
+
+        if cx.config.reports_transfers {
+            self.report_settled(cx);
+            self.earlier.start(cx, ledger);
+        }
+    }
+
+    /// Reports the latest kept payments that are no longer open. Blocks show neither those that failed, nor whose wallet paid.
+    fn report_settled(&self, cx: &mut Context) {
+        let mut settled: Vec<_> = self.iter().filter(|(_, payment)| payment.is_kept && !payment.status.is_open()).collect();
+        settled.shared_sort_by_key(|(_, payment)| payment.since);
+
+        for &(id, payment) in settled.iter().rev().take(EARLIER_PAYMENTS) {
+            cx.event(Event::EarlierPayment { id, transfer: payment.transaction.transfer, status: payment.status, is_kept: true });
         }
     }
 

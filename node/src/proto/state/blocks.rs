@@ -139,6 +139,8 @@ impl State {
         if self.payments.loading == Some(request) {
             let returned = self.payments.on_loaded(cx, &sync.ledger, mempool, blocks);
             self.on_returned(&returned);
+        } else if self.payments.earlier.loading == Some(request) {
+            self.payments.earlier.on_loaded(cx, &sync.ledger, &blocks);
         } else {
             self.relay.on_loaded(cx, peers, &sync.ledger, request, &blocks);
         }

@@ -17,6 +17,7 @@ mod batches;
 mod catch_up;
 mod claims;
 mod clocks;
+mod coins;
 mod discovery;
 mod duplicate_key;
 mod faults;

@@ -167,6 +167,7 @@ fn is_low_priority(event: &Event) -> bool {
             | Event::AddressesReceived { .. }
             | Event::TransactionAccepted { .. }
             | Event::Payment { status: PaymentStatus::Pending, is_kept: false, .. }
+            | Event::EarlierPayment { .. }
             | Event::Transfers { .. }
             | Event::Relayed { .. }
             | Event::Balances { .. }

@@ -38,7 +38,7 @@ pub fn level(event: &Event, sync_target: u64) -> Option<(LogLevel, &'static str)
         Event::Health { .. } | Event::Connectivity { .. } => (Debug, "peers"),
         Event::AddressesReceived { .. } | Event::PeerHeight { .. } => (Debug, "peers"),
         Event::RoundTrip { .. } => (Trace, "peers"),
-        Event::BlockMined { .. } => (Info, "mining"),
+        Event::BlockMined { .. } | Event::RewardsLost { .. } => (Info, "mining"),
         Event::Mining { .. } => (Debug, "mining"),
         Event::MiningChanged { .. } => (Info, "mining"),
         Event::ChainStalled { .. } => (Warn, "chain"),
@@ -62,6 +62,7 @@ pub fn level(event: &Event, sync_target: u64) -> Option<(LogLevel, &'static str)
         Event::ProtocolMessage(_) => (Trace, "protocol"),
         Event::RequestSent { .. } | Event::Sync { .. } => (Debug, "sync"),
         Event::StoredBlocks { .. }
+        | Event::EarlierPayment { .. }
         | Event::Transfers { .. }
         | Event::Relayed { .. }
         | Event::Balances { .. }
@@ -185,6 +186,10 @@ pub fn describe(event: &Event, names: &Names, peer_name: &dyn Fn(ConnectionId) -
         Event::Reorg { depth, fork_height, old_tip, new_tip } => {
             let blocks = plural(*depth, "block", "blocks");
             format!("reorg: left {blocks} above {fork_height}, tip {} -> {}", old_tip.short(), new_tip.short())
+        }
+        Event::RewardsLost { blocks, amount, is_lower_bound, .. } => {
+            let at_least = if *is_lower_bound { "at least " } else { "" };
+            format!("lost {at_least}{} in rewards: a reorg dropped {blocks} of this node's blocks", coins(*amount))
         }
         Event::BlockInvalid { id, reason, .. } => format!("block {} is invalid: {reason}", id.short()),
         Event::TransactionAccepted { id, from: Some(connection) } => {

@@ -1,0 +1,88 @@
+//! Finds the payments of the node's account in old blocks, so that its dashboard still lists them after a restart.
+//!
+//! The store has no index by account. The node reads the latest blocks that contain payments, a few at a time and while it already runs.
+
+use crate::chain::limits::LOAD_BATCH;
+use crate::chain::{Block, BlockId, Ledger, PaymentStatus, transaction_root};
+use crate::proto::context::Context;
+use crate::proto::limits::{EARLIER_PAYMENTS, SEARCHED_BLOCKS, SEARCHED_PAYMENTS, SMALL_PAYMENT};
+use crate::proto::{Event, Output};
+use std::collections::VecDeque;
+use std::sync::Arc;
+
+#[derive(Default)]
+pub(crate) struct EarlierPayments {
+    /// The highest first.
+    unread: VecDeque<BlockId>,
+    /// The request with which some blocks are read from the store.
+    pub(crate) loading: Option<u64>,
+    /// The payments of all accounts in the blocks so far.
+    searched: usize,
+    room: Room,
+}
+
+/// How many more payments may be reported. Automatic ones are counted apart, or a few minutes of them would hide all others.
+#[derive(Default)]
+struct Room {
+    small: usize,
+    others: usize,
+}
+
+impl EarlierPayments {
+    pub(super) fn start(&mut self, cx: &mut Context, ledger: &Ledger) {
+        let no_transactions = transaction_root(&[]);
+        let concerning = ledger.blocks_concerning(cx.id.account(), u64::MAX).map(|(_, id)| id);
+        let with_payments = concerning.filter(|id| ledger.header(id).is_some_and(|header| header.tx_root != no_transactions));
+
+        self.unread.extend(with_payments.take(SEARCHED_BLOCKS));
+        self.room = Room { small: EARLIER_PAYMENTS, others: EARLIER_PAYMENTS };
+        self.load_next(cx);
+    }
+
+    pub(crate) fn on_loaded(&mut self, cx: &mut Context, ledger: &Ledger, blocks: &[(BlockId, Option<Arc<Block>>)]) {
+        for (id, block) in blocks {
+            let Some(block) = block else { continue };
+            self.searched += block.transactions.len();
+
+            // A reorg may have dropped it since the start.
+            if ledger.at_height(block.header.height) == Some(*id) {
+                report_own(cx, block, &mut self.room);
+            }
+        }
+        self.load_next(cx);
+    }
+
+    fn load_next(&mut self, cx: &mut Context) {
+        if self.unread.is_empty() || self.room.others == 0 || self.searched >= SEARCHED_PAYMENTS || cx.stopping {
+            *self = Self::default();
+            return;
+        }
+
+        let request = *self.loading.insert(cx.next_request());
+        let ids = self.unread.drain(..self.unread.len().min(LOAD_BATCH)).collect();
+        cx.out.push(Output::Load { request, ids });
+    }
+}
+
+/// Reports what was paid while the node was away for long. It doesn't follow single payments in such blocks.
+pub(super) fn report_downloaded(cx: &mut Context, blocks: &[Arc<Block>]) {
+    let mut room = Room { small: 0, others: EARLIER_PAYMENTS };
+    for block in blocks.iter().rev() {
+        report_own(cx, block, &mut room);
+    }
+}
+
+fn report_own(cx: &mut Context, block: &Block, room: &mut Room) {
+    let account = cx.id.account();
+    for transaction in block.transactions.iter().rev() {
+        let transfer = transaction.transfer;
+        let left = if transfer.amount <= SMALL_PAYMENT { &mut room.small } else { &mut room.others };
+        if *left == 0 || (transfer.from != account && transfer.to != account) {
+            continue;
+        }
+
+        *left -= 1;
+        let status = PaymentStatus::Confirmed { block: block.id(), height: block.header.height };
+        cx.event(Event::EarlierPayment { id: transaction.id(), transfer, status, is_kept: false });
+    }
+}
