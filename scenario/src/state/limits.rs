@@ -108,6 +108,12 @@ pub const TREE_HEIGHTS: u64 = 100;
 pub const TREE_BLOCKS: usize = 1_280;
 /// Recent payments that are kept at least: more than a screen shows, and those of a few blocks in a demo.
 pub const PAYMENTS: usize = 256;
+/// The latest payments, which a single node keeps besides those, however many of its own it has.
+pub(super) const LATEST_PAYMENTS: u64 = 64;
+/// Events that say who has paid a single node.
+pub(super) const INCOME_ROWS: usize = 8;
+/// A payment that follows another from the same payer within this time shares its event.
+pub(super) const INCOME_GAP: Duration = Duration::from_secs(30);
 /// Changes in the life of a payment.
 pub const PAYMENT_STEPS: usize = 16;
 /// Recent reorgs.

@@ -13,7 +13,7 @@ use ratatui::style::Style;
 use rumormill_node::shared_sort::SharedSort;
 use rumormill_node::small_map::SmallMap;
 use rumormill_scenario::state::describe_status;
-use rumormill_scenario::state::model::{AccountId, Payment, PaymentStatus, Snapshot, TxId};
+use rumormill_scenario::state::model::{AccountId, Involvement, Payment, PaymentStatus, Snapshot, TxId};
 use rumormill_scenario::values::format;
 use std::cmp::Reverse;
 use std::time::Duration;
@@ -34,8 +34,7 @@ pub(crate) struct Payments {
 }
 
 impl Payments {
-    /// First those that a user waits for or was warned of, then those that wait, by fee, and then the others, the newest first. The
-    /// versions of a payment follow the one that holds its nonce.
+    /// By [`rank`], and otherwise the newest first. The versions of a payment follow the one that holds its nonce.
     fn matching<'a>(&self, ui: &'a UiState) -> Vec<&'a Payment> {
         let snapshot = &*ui.snapshot;
         let matches = |payment: &&Payment| {
@@ -55,10 +54,9 @@ impl Payments {
         for versions in &mut groups {
             versions.shared_sort_by_key(|version| (snapshot.confirmations(version) == 0, version.status.rival().is_some()));
         }
-        groups.shared_sort_by_key(|versions| {
-            let fee = versions[0].status.is_waiting().then_some(versions[0].transfer.fee);
-            Reverse((versions.iter().any(|version| version.needs_attention(snapshot.clock.elapsed)), fee))
-        });
+
+        let own = own_account(snapshot);
+        groups.shared_sort_by_key(|versions| Reverse(rank(versions, own, snapshot.clock.elapsed)));
         groups.concat()
     }
 
@@ -129,6 +127,33 @@ impl Payments {
             draw_row(ctx, at, [&time, &id, from, to, &amount, &fee, &state(snapshot, payment)], styles);
             ctx.finish_row(at, ctx.active && position == selected, Hit::Row(position));
         }
+    }
+}
+
+fn own_account(snapshot: &Snapshot) -> Option<AccountId> {
+    if !snapshot.is_single() {
+        return None;
+    }
+    snapshot.nodes.first()?.id.parse().ok()
+}
+
+/// What moves a payment up in the list, the strongest reason first.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct Rank {
+    is_yours: bool,
+    needs_attention: bool,
+    is_small_own: bool,
+    /// `None` unless it waits for a block.
+    fee: Option<u64>,
+}
+
+fn rank(versions: &[&Payment], own: Option<AccountId>, now: Duration) -> Rank {
+    let involvement = versions.iter().map(|version| version.involvement(own)).max();
+    Rank {
+        is_yours: own.is_some() && involvement > Some(Involvement::Small),
+        needs_attention: versions.iter().any(|version| version.needs_attention(now)),
+        is_small_own: involvement == Some(Involvement::Small),
+        fee: versions[0].status.is_waiting().then_some(versions[0].transfer.fee),
     }
 }
 

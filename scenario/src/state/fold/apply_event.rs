@@ -4,6 +4,7 @@ use super::{Fold, Novelty};
 use crate::state::records::Reason;
 use crate::state::topics::context::Context;
 use crate::state::topics::messages::TrafficTotals;
+use crate::state::topics::payments::is_income;
 use crate::state::topics::time::RunTime;
 use rumormill_node::proto::Event;
 
@@ -38,11 +39,17 @@ impl Fold {
         if novelty == Novelty::Live {
             self.relays.apply(context, event, &node.connections, &node.sync, self.running);
         }
+
+        self.payments.add_earlier(context, event, node.lifecycle.started_at());
         self.payments.apply(at, index, event, |other| self.nodes.get(&other).is_some_and(|node| node.lifecycle.is_running()));
+        let is_single = self.has_journals() && self.nodes.len() == 1;
+        self.payments.shrink(at, is_single.then(|| context.id.account()));
 
         match event {
             Event::Started { .. } => self.count_running(),
             Event::Stopped => self.stop(at, index, Reason::STOPPED),
+            Event::RewardsLost { .. } => self.revision += 1,
+            Event::Payment { is_received, transfer, .. } if is_single && is_income(*is_received, transfer) => self.revision += 1,
             _ => {}
         }
     }

@@ -41,14 +41,14 @@ pub(crate) struct Fold {
     pub sequence: SequenceFold,
     pub log: LogBuffer,
     pub(super) tree: BlockTree,
-    payments: RecentPayments,
+    pub payments: RecentPayments,
     payment_count: PaymentCount,
     traffic_totals: TrafficTotals,
     /// The traffic of all nodes together, one sample a second.
     traffic: Vec<TrafficSample>,
     /// By node; empty in an experiment.
     journals: BTreeMap<u32, Journal>,
-    /// Rises whenever a journal or a name changes.
+    /// Rises whenever a journal or a name changes, or what the events say about a node's coins.
     revision: u64,
     /// When a node last slept or was frozen. Unless they are watched, all nodes do that together.
     last_absence: Option<Range<RunTime>>,

@@ -60,7 +60,7 @@ pub use link::{BrokenLink, Link, LinkEnd};
 pub use lookup::{Fork, total_blocks, total_work};
 pub use misconduct::Misconduct;
 pub use past::{EventGroup, Past};
-pub use payment::{Payment, PaymentStep};
+pub use payment::{Involvement, Payment, PaymentStep};
 pub use peer::{Ban, ExternalPeer, Outbox, Peer, Penalties, ReputationChange};
 pub use peer_trouble::PeerTrouble;
 pub use problem::{Problem, ProblemKind, Severity, Stall, Subject};

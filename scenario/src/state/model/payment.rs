@@ -1,6 +1,7 @@
 //! Recent payments and their lives.
 
-use super::{PaymentStatus, Transfer, TxId};
+use super::{AccountId, PaymentStatus, Transfer, TxId};
+use crate::limits::MAX_SAMPLE_PAYMENT;
 use rumormill_node::util::id_prefix;
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
@@ -36,7 +37,35 @@ pub struct PaymentStep {
     pub status: PaymentStatus,
 }
 
+/// What the user of a node has to do with a payment, from the least to the most.
+#[doc(hidden)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Involvement {
+    None,
+    /// It is from or to the node, but as small as an automatic one.
+    Small,
+    Received,
+    Sent,
+}
+
 impl Payment {
+    /// `own` is the account of a single node. The nodes of a cluster pay each other all the time, so it has none.
+    #[doc(hidden)]
+    pub fn involvement(&self, own: Option<AccountId>) -> Involvement {
+        let is_payer = own == Some(self.transfer.from);
+        if self.is_kept {
+            Involvement::Sent
+        } else if !is_payer && own != Some(self.transfer.to) {
+            Involvement::None
+        } else if self.transfer.amount <= MAX_SAMPLE_PAYMENT {
+            Involvement::Small
+        } else if is_payer {
+            Involvement::Sent
+        } else {
+            Involvement::Received
+        }
+    }
+
     /// The [key](super::Relay::key) of its relay.
     pub fn key(&self) -> u64 {
         id_prefix(&self.id.0)

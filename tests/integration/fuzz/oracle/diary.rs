@@ -1,9 +1,10 @@
 //! What has happened to a node, as its inputs, its outputs and its ledger show it.
 
-use rumormill_node::chain::{Ledger, NodeId, Tip};
+use rumormill_node::chain::{Block, BlockId, NodeId, Tip};
 use rumormill_node::proto::{CloseReason, Command, ConnectionId, DisconnectReason, Event, Input, Output, State, Time};
 use rumormill_node::wire::{GoodbyeReason, Message};
 use std::collections::BTreeMap;
+use std::sync::Arc;
 use std::time::Duration;
 
 /// A peer whose connection was closed as a duplicate hasn't left if the other connection works within this time.
@@ -20,6 +21,10 @@ pub(super) struct Diary {
     pub stops: Vec<Time>,
     /// With the number of blocks that left the main chain.
     pub reorgs: Vec<(Time, u64)>,
+    /// What each of its own blocks had earned when it left the main chain.
+    pub lost_rewards: Vec<(Time, u64)>,
+    /// The blocks that it has validated.
+    pub bodies: BTreeMap<BlockId, Arc<Block>>,
     lines: BTreeMap<ConnectionId, Line>,
     started: Time,
     is_stopping: bool,
@@ -102,6 +107,7 @@ impl Diary {
                     let is_ban = matches!(why, DisconnectReason::Banned(_));
                     self.note_end(*connection, End { by: Side::Node, is_duplicate, is_ban });
                 }
+                Output::Validate(job) => _ = self.bodies.insert(job.id, Arc::clone(&job.block)),
                 Output::Event(Event::Banned { peer, .. }) => self.bans.push((now, *peer)),
                 _ => {}
             }
@@ -118,12 +124,18 @@ impl Diary {
     }
 
     /// `old` was the tip before the last input.
-    pub(super) fn note_tip(&mut self, now: Time, old: Tip, ledger: &Ledger) {
+    pub(super) fn note_tip(&mut self, now: Time, old: Tip, node: &State) {
+        let ledger = node.ledger();
         let mut id = old.id;
         let mut depth = 0;
         while let Some(header) = ledger.header(&id)
             && ledger.at_height(header.height) != Some(id)
         {
+            if header.miner == node.id().account() {
+                let transactions = self.bodies.get(&id).into_iter().flat_map(|block| &block.transactions);
+                let fees: u64 = transactions.map(|transaction| transaction.transfer.fee).sum();
+                self.lost_rewards.push((now, ledger.spec().stream(header.stream).unwrap().reward + fees));
+            }
             id = header.parent;
             depth += 1;
         }

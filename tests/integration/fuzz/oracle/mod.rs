@@ -94,9 +94,9 @@ const SITUATIONS: u64 = Situation::VARIANTS.len() as u64;
 
 #[test]
 fn what_users_are_told_is_true() {
-    use Situation::{Bans, CleanStop, Download, OneNode, SecondNodeJoins};
+    use Situation::{Bans, CleanStop, Download, LostPayments, OneNode, SecondNodeJoins};
 
-    for situation in [OneNode, SecondNodeJoins, Download, Bans, CleanStop] {
+    for situation in [OneNode, SecondNodeJoins, Download, Bans, CleanStop, LostPayments] {
         let checked = check_scenario(&situations::generate(situation as u64)).checked;
         for claim in situation.claims() {
             assert!(checked.keys().any(|(found, _)| *found == claim), "{claim:?} never came up in {situation:?}");

@@ -115,11 +115,15 @@ pub(super) fn examine(scenario: &Scenario) -> Findings {
     oracle.findings
 }
 
+/// A single node reports more than one in a cluster does. Large networks would take too long that way.
+pub(super) const fn reports_transfers(scenario: &Scenario, node: u32) -> bool {
+    node == 0 || scenario.nodes < 6
+}
+
 /// Gives a node its part in the situation, and taps it.
 fn adjust(scenario: &Scenario, node: u32, tape: Arc<Mutex<Tape>>, plan: &mut NodePlan) {
     let situation = scenario.situation;
-    // A single node reports more than one in a cluster does. Large networks would take too long that way.
-    plan.config.reports_transfers = node == 0 || scenario.nodes < 6;
+    plan.config.reports_transfers = reports_transfers(scenario, node);
     if node == 0 && situation == Situation::PrunedSource {
         plan.config.sync.keep_blocks = Some(100);
     }

@@ -117,7 +117,7 @@ impl NodeBehavior for Wiretap {
             tape.run.last_progress = now;
         }
         tape.note_tip(now, self.node.state());
-        tape.diary.note_tip(now, old_tip, ledger);
+        tape.diary.note_tip(now, old_tip, self.node.state());
         tape.diary.note_outputs(now, &out[first_output..], handshake, self.node.state());
         tape.tally_tip(self.node.state());
         for output in &mut out[first_output..] {

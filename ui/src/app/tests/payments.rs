@@ -49,6 +49,29 @@ fn own_payments_come_first_and_waiting_ones_by_fee() {
 }
 
 #[test]
+fn own_coins_stay_on_top_once_they_are_confirmed() {
+    let own = AccountId([0xee; 32]);
+    let confirmed = PaymentStatus::Confirmed { block: Default::default(), height: 1 };
+    let mut automatic = payment(0x33, 1, confirmed);
+    automatic.transfer.from = own;
+    automatic.transfer.amount = 1;
+    let mut received = payment(0x11, 1, confirmed);
+    received.transfer.to = own;
+    let mut sent = payment(0x22, 1, confirmed);
+    sent.transfer.from = own;
+
+    let mut snapshot = node_with_alice();
+    snapshot.nodes[0].id = own.to_string();
+    snapshot.payments = [payment(0x44, 9, PaymentStatus::Pending), automatic, received, sent].map(Arc::new).into();
+    let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, snapshot);
+    press(&mut app, "9");
+
+    let page = text(&drawn(&mut app, 80, 24));
+    let rows = ["11111111", "22222222", "33333333", "44444444"].map(|id| page.find(id).unwrap());
+    assert!(rows.is_sorted(), "{page}");
+}
+
+#[test]
 fn name_of_a_peer_is_paid_after_its_account_is_confirmed() {
     let paid = HostCommand::Pay { node: 0, to: "ab".repeat(32), name: "alice".to_owned(), amount: 1_250, fee: 5 };
     let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, node_with_alice());

@@ -7,5 +7,5 @@ mod tree;
 
 pub(crate) use block::TreeBlock;
 pub(crate) use node::NodeChain;
-pub(crate) use reorgs::Reorgs;
+pub(crate) use reorgs::{Loss, Reorgs};
 pub(crate) use tree::{BlockTree, BranchEnd};

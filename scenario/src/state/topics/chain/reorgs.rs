@@ -52,6 +52,16 @@ struct Reorg {
     deepest: u64,
     old: Branch,
     new: Branch,
+    loss: Option<Loss>,
+}
+
+/// What a reorg has cost a single node. [`Event::RewardsLost`] describes the fields.
+#[derive(Clone, Copy, Serialize, Deserialize)]
+pub(crate) struct Loss {
+    pub blocks: u64,
+    pub amount: u64,
+    pub is_lower_bound: bool,
+    pub has_more_work: bool,
 }
 
 #[derive(Clone, Serialize, Deserialize)]
@@ -77,7 +87,15 @@ impl Reorgs {
                 deepest: *depth,
                 old: Branch::new(tree, old_tip, *fork_height),
                 new: Branch::new(tree, new_tip, *fork_height),
+                loss: None,
             });
+        }
+
+        // Further reorgs can happen while the node reads the fees from its store.
+        if let Event::RewardsLost { depth, fork_height, blocks, amount, is_lower_bound, has_more_work } = *event
+            && let Some(reorg) = self.recent.iter_mut().find(|reorg| reorg.fork == fork_height && reorg.deepest == depth)
+        {
+            reorg.edit().loss = Some(Loss { blocks, amount, is_lower_bound, has_more_work });
         }
     }
 
@@ -144,6 +162,11 @@ impl Reorgs {
     pub(crate) const fn fill(&self, totals: &mut Totals) {
         totals.reorgs = self.total.count;
         totals.combined_reorgs = self.combined;
+    }
+
+    /// Oldest first.
+    pub(crate) fn with_losses(&self) -> impl Iterator<Item = (Arc<model::Reorg>, Option<Loss>)> {
+        self.recent.iter().rev().map(|reorg| (reorg.share(Reorg::output), reorg.loss))
     }
 
     /// Newest first.

@@ -4,4 +4,4 @@ mod counts;
 mod recent;
 
 pub(crate) use counts::{NodePayments, PaymentCount};
-pub(crate) use recent::RecentPayments;
+pub(crate) use recent::{RecentPayments, is_income};

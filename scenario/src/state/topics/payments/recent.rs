@@ -1,8 +1,10 @@
 //! Combines the reports of all nodes into one life for each recent payment.
 
-use crate::state::limits::{PAYMENT_STEPS, PAYMENTS};
-use crate::state::model::{self, PaymentStatus, PaymentStep, Transfer, TxId};
+use crate::limits::MAX_SAMPLE_PAYMENT;
+use crate::state::limits::{LATEST_PAYMENTS, PAYMENT_STEPS, PAYMENTS};
+use crate::state::model::{self, AccountId, Involvement, PaymentStatus, PaymentStep, Transfer, TxId};
 use crate::state::topics::bounded::{Unlisted, increase, push_bounded};
+use crate::state::topics::context::Context;
 use crate::state::topics::output::Shared;
 use crate::state::topics::time::RunTime;
 use rumormill_node::proto::Event;
@@ -13,6 +15,9 @@ use serde::{Deserialize, Serialize};
 use std::cmp::Reverse;
 use std::sync::Arc;
 use std::time::Duration;
+
+/// The number of all payments that were already old when they were first reported.
+const EARLIER: u64 = 0;
 
 #[derive(Clone, Default, Serialize, Deserialize)]
 pub(crate) struct RecentPayments {
@@ -27,7 +32,7 @@ pub(crate) struct RecentPayments {
 /// [`model::Payment`] describes the fields.
 #[derive(Clone, Serialize, Deserialize)]
 struct Payment {
-    /// Its place in the order of first reports.
+    /// Its place in the order of first reports, or [`EARLIER`].
     number: u64,
     id: TxId,
     transfer: Transfer,
@@ -66,11 +71,6 @@ impl RecentPayments {
                 if payment.node == node {
                     payment.set_status(status, now, age);
                 }
-
-                // Many at once, because choosing them takes a pass over all.
-                if self.listed.len() >= 2 * PAYMENTS {
-                    self.shrink(now);
-                }
             }
             Event::NextBlock { ref transactions } => self.next_block = Some(transactions.as_slice().into()),
             Event::TransactionAccepted { id, from } => {
@@ -82,6 +82,22 @@ impl RecentPayments {
                 }
             }
             _ => {}
+        }
+    }
+
+    /// Lists an [`Event::EarlierPayment`]. Its time is unknown, so it gets that of the node's start.
+    pub(crate) fn add_earlier(&mut self, context: &Context<'_>, event: &Event, started_at: RunTime) {
+        let Event::EarlierPayment { id, transfer, status, is_kept } = *event else { return };
+        let payment = self.find_or_add(id, transfer, started_at, context.node);
+        payment.is_kept |= is_kept;
+        payment.is_received |= transfer.to == context.id.account() && transfer.from != transfer.to;
+
+        if payment.steps.is_empty() {
+            payment.number = EARLIER;
+            payment.status = status;
+            payment.steps.push(Step { at: started_at, status });
+        } else if payment.node == context.node {
+            payment.set_status(status, context.at, Duration::ZERO);
         }
     }
 
@@ -107,15 +123,30 @@ impl RecentPayments {
         payment.edit()
     }
 
-    /// Drops the least important payments.
-    fn shrink(&mut self, now: RunTime) {
+    /// Drops the least important payments if the list is full. `own` is the account of a single node.
+    pub(crate) fn shrink(&mut self, now: RunTime, own: Option<AccountId>) {
+        // Many at once, because choosing them takes a pass over all.
+        if self.listed.len() < 2 * PAYMENTS {
+            return;
+        }
+
         let mut ranked: Vec<_> = self.listed.values().cloned().collect();
         ranked.shared_sort_by_key(|payment| {
-            (payment.share(Payment::output).needs_attention(now.output()), payment.is_kept, payment.number)
+            let shown = payment.share(Payment::output);
+            let involvement = shown.involvement(own);
+            let is_yours = own.is_some() && involvement > Involvement::Small;
+            (is_yours, shown.needs_attention(now.output()), involvement, payment.order())
         });
 
         self.unlisted_reversals.expire(now);
+        let mut spared = if own.is_some() { LATEST_PAYMENTS } else { 0 };
         for payment in &ranked[..PAYMENTS] {
+            // Relayed messages still shows it.
+            if spared > 0 && self.last_number.saturating_sub(payment.number) < LATEST_PAYMENTS {
+                spared -= 1;
+                continue;
+            }
+
             self.listed.remove(&payment.id);
             if let Some(until) = payment.warns_until {
                 self.unlisted_reversals.insert(payment.id, until);
@@ -140,15 +171,39 @@ impl RecentPayments {
         self.unlisted_reversals.count(now)
     }
 
+    /// The [income](is_income) that is in a block, with the time at which it was seen to get there, oldest first.
+    pub(crate) fn income(&self) -> Vec<(RunTime, Transfer)> {
+        let mut income = Vec::new();
+        for payment in self.listed.values().filter(|payment| is_income(payment.is_received, &payment.transfer)) {
+            let is_news = payment.number != EARLIER || payment.steps.len() > 1;
+            if is_news && let Some(Step { at, status: PaymentStatus::Confirmed { .. } }) = payment.steps.last() {
+                income.push((*at, payment.transfer));
+            }
+        }
+        income.shared_sort_by_key(|(at, _)| *at);
+        income
+    }
+
     /// Newest first.
     pub(crate) fn output(&self) -> Vec<Arc<model::Payment>> {
         let mut payments: Vec<_> = self.listed.values().collect();
-        payments.shared_sort_by_key(|payment| Reverse(payment.number));
+        payments.shared_sort_by_key(|payment| Reverse(payment.order()));
         payments.into_iter().map(|payment| payment.share(Payment::output)).collect()
     }
 }
 
+/// Whether a payment brings a node more than an automatic one would.
+pub(crate) const fn is_income(is_received: bool, transfer: &Transfer) -> bool {
+    is_received && transfer.amount > MAX_SAMPLE_PAYMENT
+}
+
 impl Payment {
+    /// Sorts the oldest first. Only the chain tells the order of earlier payments.
+    const fn order(&self) -> (u64, u64, u64) {
+        let height = if let PaymentStatus::Confirmed { height, .. } = self.status { height } else { 0 };
+        (self.number, height, self.transfer.nonce)
+    }
+
     /// `age` is how long ago it got the status.
     fn set_status(&mut self, status: PaymentStatus, now: RunTime, age: Duration) {
         if self.steps.last().is_some_and(|last| last.status == status) {
@@ -185,7 +240,7 @@ impl Payment {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use rumormill_node::chain::{AccountId, BlockId, ChainId, Rival};
+    use rumormill_node::chain::{BlockId, ChainId, Rival};
 
     const SENDER: u32 = 0;
     const RECEIVER: u32 = 1;
@@ -199,7 +254,9 @@ mod tests {
             Transfer { chain: ChainId(1), from: AccountId([1; 32]), to: AccountId([2; 32]), amount: 5, fee: 1, nonce: 0 };
         let event =
             Event::Payment { id, transfer, status, is_kept: number == 0, is_received: node == RECEIVER, age: Duration::ZERO };
-        payments.apply(RunTime::new(Duration::from_secs(second)), node, &event, |_| true);
+        let now = RunTime::new(Duration::from_secs(second));
+        payments.apply(now, node, &event, |_| true);
+        payments.shrink(now, None);
     }
 
     #[test]

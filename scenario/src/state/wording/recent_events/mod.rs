@@ -6,11 +6,13 @@
 //! | `sentences` | Puts a row or a story into words |
 //! | `links` | The same for rows about connections |
 //! | `reorgs` | Adds the reorgs that no journal has |
+//! | `coins` | Adds a single node's lost rewards and income, for the dashboard |
 //!
 //! Scripts get a row for each kind of report, with its reason. The dashboard gets a short sentence for each
 //! [episode](crate::state::diagnosis::episodes), with those rows as its details. Both are made from the same reports, when they are
 //! needed and something has changed.
 
+mod coins;
 mod links;
 mod reorgs;
 mod rows;
@@ -109,8 +111,13 @@ impl RecentEvents {
         let revision = self.for_scripts.revision.map(|revision| revision.wrapping_add(history.revision()));
         if self.past_revision != revision {
             self.past_revision = revision;
-            let all = episodes(self.reports(setting, None), &self.actions, &setting.fold.names, Some(history));
-            self.past.events = grouped(setting, self.settled.clone(), all, reorgs::events(setting, &snapshot.reorgs, None));
+            let mut reports = self.reports(setting, None);
+            let mut other_reorgs = snapshot.reorgs.clone();
+            let mut finished = coins::events(setting, &mut reports, &mut other_reorgs);
+            finished.extend(reorgs::events(setting, &other_reorgs, None));
+
+            let all = episodes(reports, &self.actions, &setting.fold.names, Some(history));
+            self.past.events = grouped(setting, self.settled.clone(), all, finished);
 
             self.past.events_of_nodes.clear();
             for node in watched(setting) {
@@ -184,8 +191,8 @@ struct Told {
     parts: Vec<Report>,
 }
 
-/// Adds episodes and reorgs to some rows, and returns all their events, newest first.
-fn grouped(setting: Setting<'_>, mut rows: Rows, episodes: Vec<Episode>, reorgs: Vec<Arc<RecentEvent>>) -> Arc<[EventGroup]> {
+/// Adds episodes and finished events to some rows, and returns all their events, newest first.
+fn grouped(setting: Setting<'_>, mut rows: Rows, episodes: Vec<Episode>, finished: Vec<Arc<RecentEvent>>) -> Arc<[EventGroup]> {
     let mut stories = Vec::new();
     for Episode { lead, parts } in episodes {
         match lead {
@@ -206,7 +213,7 @@ fn grouped(setting: Setting<'_>, mut rows: Rows, episodes: Vec<Episode>, reorgs:
         // A lead is among its own parts.
         groups.push(EventGroup::new(event, if parts.len() > 1 { parts } else { Vec::from_iter(full) }));
     }
-    groups.extend(reorgs.into_iter().map(EventGroup::from));
+    groups.extend(finished.into_iter().map(EventGroup::from));
 
     groups.shared_sort_by_key(|group| group.event.time);
     groups.reverse();

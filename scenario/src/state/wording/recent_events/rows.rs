@@ -153,7 +153,7 @@ impl Row {
     }
 }
 
-fn distance(one: Time, other: Time) -> Duration {
+pub(super) fn distance(one: Time, other: Time) -> Duration {
     one.since(other).max(other.since(one))
 }
 

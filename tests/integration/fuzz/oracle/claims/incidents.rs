@@ -35,9 +35,9 @@ fn events<'a>(exam: &Examination<'a>) -> Vec<&'a RecentEvent> {
     exam.view.past.events.iter().map(|group| &*group.event).collect()
 }
 
-/// Miners race at any time, and a cluster lists what its timeline does.
+/// Miners race and nodes pay at any time, and a cluster lists what its timeline does.
 fn is_aside(event: &str) -> bool {
-    event.contains("reorg") || event.starts_with("The preset ")
+    ["reorg", " in rewards", " paid you "].iter().any(|words| event.contains(words)) || event.starts_with("The preset ")
 }
 
 fn warnings<'a>(exam: &Examination<'a>) -> Vec<&'a ProblemGroup> {

@@ -3,6 +3,7 @@
 //! A claim is exact unless its check names one of the tolerances below. Never widen one to make a seed pass.
 
 mod chain;
+mod coins;
 mod conditions;
 mod events;
 mod figures;
@@ -85,6 +86,10 @@ pub(super) enum Claim {
     UnprovenHeight,
     Mempool,
     Payment,
+    /// A node lists the payments of its account, even those from before its start.
+    OwnPayments,
+    LostRewards,
+    PaidYou,
     NextBlock,
     EventOrder,
     Arrival,
@@ -147,7 +152,8 @@ impl Claim {
             Self::Header | Self::Condition => &[Viewer::Cluster, Viewer::Node, Viewer::Watcher, Viewer::Operator],
             Self::Restarts => &[Viewer::Watcher],
             Self::ListedBan | Self::Sanction => &[Viewer::Cluster, Viewer::Node],
-            Self::Downloaded => &[Viewer::Node],
+            Self::Downloaded | Self::LostRewards => &[Viewer::Node],
+            Self::OwnPayments | Self::PaidYou => &[Viewer::Node, Viewer::Watcher],
             Self::FirstRate => &[Viewer::Watcher],
             Self::SteadySpeed | Self::NeverCaughtUp => &[Viewer::Cluster, Viewer::Node],
             // The watched node is the source of the downloads, and isn't always next to an adversary.
@@ -252,6 +258,7 @@ pub(super) fn check<'a>(view: &'a View, truth: &'a Truth<'a>, elapsed: Duration,
             sync::check(exam, subject);
             rates::check(exam, subject);
             payments::mempool(exam, subject);
+            coins::check(exam, subject);
             problems::faults_are_shown(exam, subject);
         }
     }
