@@ -28,6 +28,14 @@ struct Links {
     /// Peers whose link is not clear.
     conditioned: SmallMap<NodeId, ConditionedLink>,
     connections: Vec<(NodeId, Weak<ConnectionHandle>)>,
+    /// The conditions for all other peers.
+    general: LinkConditions,
+}
+
+impl Links {
+    fn conditions(&self, peer: &NodeId) -> LinkConditions {
+        self.conditioned.get(peer).map_or(self.general, |link| link.conditions)
+    }
 }
 
 #[derive(Default)]
@@ -51,20 +59,32 @@ impl LinkTable {
             state.conditioned.get_or_default(peer).conditions = conditions;
         }
         for handle in state.connections.iter().filter(|(id, _)| *id == peer).filter_map(|(_, handle)| handle.upgrade()) {
-            handle.set_conditions(conditions);
+            handle.set_conditions(state.conditions(&peer));
+        }
+    }
+
+    pub(super) fn set_general(&self, conditions: LinkConditions) {
+        let mut state = lock(&self.state);
+        state.general = conditions;
+        for (peer, handle) in &state.connections {
+            if let Some(handle) = handle.upgrade() {
+                handle.set_conditions(state.conditions(peer));
+            }
         }
     }
 
     /// Returns the handle of a new connection to `peer`, or `None` if the link is cut.
     pub(super) fn connect(&self, peer: NodeId) -> Option<Arc<ConnectionHandle>> {
         let mut state = lock(&self.state);
-        let (mut conditions, mut number) = (LinkConditions::default(), 0);
+        let conditions = state.conditions(&peer);
+        if conditions.cut {
+            return None;
+        }
+
+        let mut number = 0;
         if let Some(link) = state.conditioned.get_mut(&peer) {
-            if link.conditions.cut {
-                return None;
-            }
             link.connections += 1;
-            (conditions, number) = (link.conditions, link.connections);
+            number = link.connections;
         }
         // Each direction and each connection loses other packets.
         let mut seed = crate::util::FixedHasher::default();
@@ -179,6 +199,21 @@ mod tests {
 
     fn table(node: u8) -> LinkTable {
         LinkTable::new(5, NodeId([node; 32]), Arc::default(), Bandwidth::default())
+    }
+
+    #[tokio::test]
+    async fn general_conditions_apply_to_peers_without_their_own() {
+        let table = table(1);
+        let connected = table.connect(NodeId([2; 32])).unwrap();
+        table.set(NodeId([3; 32]), LinkConditions { cut: true, ..slow() });
+
+        table.set_general(slow());
+        assert_eq!(connected.take_conditions(), Some(slow()));
+        assert!(table.connect(NodeId([3; 32])).is_none());
+        assert_eq!(table.connect(NodeId([4; 32])).unwrap().take_conditions(), Some(slow()));
+
+        table.set_general(LinkConditions::default());
+        assert_eq!(connected.take_conditions(), Some(LinkConditions::default()));
     }
 
     #[tokio::test]

@@ -28,6 +28,8 @@ pub(super) struct Context {
     pub(super) block_padding: usize,
     /// Set by [`Command::Shutdown`](super::Command::Shutdown): no new connections, no new work.
     pub(super) stopping: bool,
+    /// Set by [`Order::Offline`](super::Order::Offline).
+    pub(super) is_offline: bool,
     pub(super) rng: ChaCha8Rng,
     pub(super) timers: Timers,
     pub(super) dials: Dials,
@@ -65,6 +67,7 @@ impl Context {
             clock_skew: 0,
             block_padding: 0,
             stopping: false,
+            is_offline: false,
             rng: ChaCha8Rng::seed_from_u64(seed),
             timers: Timers::default(),
             dials: Dials::default(),
@@ -77,6 +80,10 @@ impl Context {
 
     pub(super) fn event(&mut self, event: Event) {
         self.out.push(Output::Event(event));
+    }
+
+    pub(super) const fn may_dial(&self) -> bool {
+        !self.stopping && !self.is_offline
     }
 
     /// Reports a block, transaction or published message that the node does not relay.

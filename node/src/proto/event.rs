@@ -639,7 +639,7 @@ pub enum Event {
         /// What became of the message.
         result: super::DeliveryResult,
     },
-    /// A node of a cluster has begun to misbehave at the user's request, or has stopped.
+    /// A node has begun to misbehave at the user's request, or has stopped.
     Misbehaving {
         /// What it does, as a preset calls that behavior; `None`: it is honest again.
         behavior: Option<String>,

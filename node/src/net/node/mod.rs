@@ -163,6 +163,12 @@ impl Node {
         self.links.set(peer, conditions);
     }
 
+    /// The same for all peers that have no conditions of their own.
+    #[doc(hidden)]
+    pub fn set_other_links(&self, conditions: LinkConditions) {
+        self.links.set_general(conditions);
+    }
+
     /// Pauses or resumes the node. A paused node behaves like a stopped process: its connections stay open, but it neither reads,
     /// writes nor mines, and requests wait. Peers are not penalized for the time.
     pub fn set_paused(&self, paused: bool) {

@@ -122,7 +122,7 @@ impl Discovery {
     /// The latter are chosen from different network groups, because an attacker with many addresses has them in few networks.
     /// Only a node with too few peers dials a second address in a group, and only if there is none in another.
     pub(crate) fn dial_due(&mut self, cx: &mut Context, peers: &mut Peers) {
-        if cx.stopping {
+        if !cx.may_dial() {
             return;
         }
         let mut free = cx.config.connection_limits().0.saturating_sub(self.taken_slots(cx, peers));
@@ -192,7 +192,7 @@ impl Discovery {
         self.dial_due(cx, peers);
         let book = &mut self.book;
         let is_there = |peer: &Peer| peer.is_permanent() && (peer.address == address || peer.listens == Some(address));
-        if peers.values().any(is_there) || cx.stopping || !book.is_bootstrap(&address) || book.is_busy(&address) {
+        if peers.values().any(is_there) || !cx.may_dial() || !book.is_bootstrap(&address) || book.is_busy(&address) {
             return;
         }
         let reason = if peers.is_address_banned(&address.ip(), cx.now) {
@@ -247,7 +247,7 @@ impl Discovery {
         match peer.direction {
             Direction::Outbound if peer.purpose == Purpose::Feeler && peer.times.ready.is_some() => {
                 book.feeler_succeeded(cx, peer.address);
-                if self.extra.is_at(peer.address) && !cx.stopping {
+                if self.extra.is_at(peer.address) && cx.may_dial() {
                     dial(cx, book, &mut self.dialer, self.exposure, peer.address, DialPurpose::Peer);
                 }
             }
@@ -280,7 +280,7 @@ impl Discovery {
         self.schedule_feeler(cx);
         let book = &mut self.book;
         let is_dialing = cx.dials.iter().any(|(_, purpose)| purpose == DialPurpose::Feeler);
-        if cx.stopping || is_dialing || peers.values().any(|peer| peer.purpose == Purpose::Feeler) {
+        if !cx.may_dial() || is_dialing || peers.values().any(|peer| peer.purpose == Purpose::Feeler) {
             return;
         }
         let (kademlia, own, now) = (&self.kademlia, cx.id, cx.now);

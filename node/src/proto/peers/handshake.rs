@@ -18,6 +18,8 @@ impl Peers {
         let Some(peer) = self.get(&connection) else { return false };
         let reason = if cx.stopping {
             DisconnectReason::ShuttingDown
+        } else if cx.is_offline {
+            DisconnectReason::UserRequest
         } else if let Some(reason) = self.bans.reason(&peer.id, cx.now) {
             DisconnectReason::Banned(reason)
         } else if let Some(reason) = self.bans.address_reason(&peer.address.ip(), cx.now) {

@@ -34,6 +34,8 @@ pub trait NodeBehavior: Send {
 pub enum Order {
     /// Forget a peer's penalties, and lift any ban that they have led to. A ban by the user stays.
     Pardon(NodeId),
+    /// Leave all peers, and neither dial nor accept any; or return. Unlike a cut link, it leaves no timeouts or back-offs to wait for.
+    Offline(bool),
     /// For the wrapper that knows this type.
     Wrapper(Box<dyn Any + Send>),
 }

@@ -81,6 +81,17 @@ impl State {
         self.run_miner(Miner::start);
     }
 
+    pub(super) fn set_offline(&mut self, is_offline: bool) {
+        let Self { cx, peers, discovery, .. } = self;
+        cx.is_offline = is_offline;
+        if is_offline {
+            peers.disconnect_all(cx, &DisconnectReason::UserRequest, |_| true);
+        } else {
+            discovery.dial_due(cx, peers);
+            discovery.continue_lookups(cx, peers);
+        }
+    }
+
     pub(super) fn pardon(&mut self, peer: NodeId) {
         if self.peers.is_banned_for_misbehavior(&peer, self.cx.now) {
             self.on_command(Command::Unban(peer));

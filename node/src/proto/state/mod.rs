@@ -511,10 +511,13 @@ impl NodeBehavior for State {
     }
 
     fn obey(&mut self, now: Time, order: Order, out: &mut Vec<Output>) {
-        let Order::Pardon(peer) = order else { return };
         self.run(now, out, |state| {
             state.postpone_after_pause();
-            state.pardon(peer);
+            match order {
+                Order::Pardon(peer) => state.pardon(peer),
+                Order::Offline(is_offline) => state.set_offline(is_offline),
+                Order::Wrapper(_) => {}
+            }
             state.maintain();
         });
     }

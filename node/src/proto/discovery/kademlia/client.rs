@@ -135,7 +135,7 @@ impl Discovery {
 
     /// Sends the next queries of all lookups, as far as there is room, and ends those that are done.
     pub(crate) fn continue_lookups(&mut self, cx: &mut Context, peers: &mut Peers) {
-        if cx.stopping {
+        if !cx.may_dial() {
             return;
         }
         let active: Vec<u64> = self.kademlia.lookups.keys().copied().collect();
