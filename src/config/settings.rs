@@ -222,6 +222,10 @@ impl Settings {
         SocketAddr::new(self.listen, self.port)
     }
 
+    pub(crate) fn is_in_lab(&self) -> bool {
+        self.profile == NetworkProfile::Lab
+    }
+
     /// Where the JSON-RPC server listens, if it does. Without the server, only a port that the user chose leads to an error.
     pub(crate) fn rpc_address(&self) -> Option<ListenAddress> {
         let default = if self.port == 0 { Some(0) } else { self.port.checked_add(PORT_OFFSET) };

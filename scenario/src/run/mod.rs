@@ -48,7 +48,7 @@ pub use backend::{Action, Backend, NodeAction, SimulationBackend, clock_lead, sy
 #[cfg(feature = "tcp")]
 pub use backend::{CHILD_COMMAND, DeletionWatch, Heartbeat, NodeClients, RunDirectory, SocketBackend, read_setup, run_child};
 pub use commands::{CommandRequest, supported_controls};
-pub use faults::FaultScheduler;
+pub use faults::{FaultScheduler, OwnFaults};
 pub use listener::RunListener;
 pub use live_simulation::{LiveSimulation, SaveRun, SaveRunAs};
 pub use node_command::NodeCommand;

@@ -40,6 +40,8 @@ pub(super) struct StartPlan<'a> {
     pub listen: SocketAddr,
     pub rpc: Option<ListenAddress>,
     pub uses_upnp: bool,
+    /// On a public network, misbehavior would bother strangers, and get the node banned for days.
+    pub is_in_lab: bool,
     /// The dashboard of the class that it joins.
     pub class: Option<PeerAddress>,
     pub session: SessionPlan<'a>,
@@ -114,6 +116,7 @@ impl<'a> StartPlan<'a> {
             listen: settings.listen_address(),
             rpc,
             uses_upnp: settings.upnp && cfg!(feature = "upnp"),
+            is_in_lab: settings.is_in_lab(),
             class: settings.join.clone(),
             session: SessionPlan { has_state_readers, survives_lost_lines: true, ..session },
             failures: failures(configuration),

@@ -1,4 +1,4 @@
-//! Looks after a running node until the shutdown: passes commands to it, reads its counters, and sends its sample payments.
+//! Looks after a running node until the shutdown: passes commands to it, ends its faults, reads its counters, and sends its sample payments.
 //!
 //! Networking, mining and sync are not here. They run in the node's own task.
 
@@ -6,13 +6,14 @@ use super::plan::StartPlan;
 use super::sample_payments::SamplePayments;
 use super::start::RunningNode;
 use super::unless_shut_down;
-use crate::session::{Outputs, own_node};
+use crate::session::{Outputs, SNAPSHOT_INTERVAL, own_node};
 use crate::shutdown::{Reason, Shutdown};
 use crate::timer;
 use rumormill_node::Node;
 use rumormill_node::chain::SealKind;
 use rumormill_node::proto::{Command, Counters, Mining};
 use rumormill_scenario::class::Instruction;
+use rumormill_scenario::run::OwnFaults;
 use rumormill_scenario::state::model::{Answer, Began, HostCommand, HostReport, Receipt, Refusal};
 use rumormill_scenario::state::{ConversationReader, RunEvent};
 use std::pin::pin;
@@ -37,6 +38,7 @@ pub(super) async fn serve(
     let reads_traffic = plan.session.reads_traffic();
     let mut traffic = timer::every(TRAFFIC_INTERVAL, Instant::now());
     let mut statistics = timer::every(STATISTICS_INTERVAL, Instant::now() + STATISTICS_INTERVAL);
+    let mut fault_timer = timer::every(SNAPSHOT_INTERVAL, Instant::now());
     let mut shut_down = pin!(shutdown.wait());
 
     loop {
@@ -49,6 +51,7 @@ pub(super) async fn serve(
                 Instruction::Follow { dashboard, orders } => follower.follow(node, dashboard, *orders),
             },
             _ = handler.conversation_timer.tick(), if handler.conversation.is_some() => handler.read_conversation(),
+            _ = fault_timer.tick(), if handler.faults.next_undo().is_some() => handler.advance_faults(),
             _ = traffic.tick(), if reads_traffic => node.command(Command::Read(Counters::Traffic)),
             _ = statistics.tick() => node.command(Command::Read(Counters::Statistics)),
             () = handler.payments.due() => drop(unless_shut_down(shutdown, handler.payments.pay(node)).await),
@@ -63,6 +66,8 @@ struct CommandHandler<'a> {
     name: String,
     outputs: &'a Outputs,
     payments: SamplePayments,
+    faults: OwnFaults,
+    is_in_lab: bool,
     /// The hashes per second with which the node takes up mining.
     base_rate: u64,
     /// Reads the messages on the link that the dashboard shows.
@@ -87,8 +92,24 @@ impl<'a> CommandHandler<'a> {
             outputs.report(HostReport::NoProofOfWork);
         }
 
+        let is_in_lab = plan.is_in_lab;
+        if !is_in_lab {
+            outputs.report(HostReport::NoMisbehavior);
+        }
+
+        let faults = OwnFaults::new(plan.network.spec.seal);
         let conversation_timer = timer::every(ConversationReader::INTERVAL, Instant::now());
-        Self { node, name, outputs, payments, base_rate: Mining::DEFAULT_TRIES, conversation: None, conversation_timer }
+        Self {
+            node,
+            name,
+            outputs,
+            payments,
+            faults,
+            is_in_lab,
+            base_rate: Mining::DEFAULT_TRIES,
+            conversation: None,
+            conversation_timer,
+        }
     }
 
     async fn perform(&mut self, command: HostCommand) {
@@ -100,9 +121,45 @@ impl<'a> CommandHandler<'a> {
             _ if command.is_playback() => return,
             HostCommand::ToggleTraffic => Ok(self.toggle_payments()),
             HostCommand::Mining { is_on, rate, .. } => self.set_mining(is_on, rate).await,
+            HostCommand::Misbehave { .. } if !self.is_in_lab => {
+                Err(Refusal::Unsupported("misbehavior is only for lab chains, and this node has --profile public"))
+            }
+            _ if let Some(answer) = self.change_faults(&command) => answer,
             command => own_node::perform(&command, self.node, &self.name).await,
         };
         self.outputs.answer(answer);
+    }
+
+    /// `None` if the command isn't about faults.
+    fn change_faults(&mut self, command: &HostCommand) -> Option<Answer> {
+        let now = self.outputs.state.as_ref()?.snapshot().clock.elapsed;
+        let answer = self.faults.perform(now, command);
+        self.apply_faults();
+        answer
+    }
+
+    fn advance_faults(&mut self) {
+        if let Some(run) = &self.outputs.state {
+            self.faults.advance(&run.snapshot());
+            self.apply_faults();
+        }
+    }
+
+    fn apply_faults(&mut self) {
+        if self.faults.news.is_empty() {
+            return;
+        }
+
+        // A fault comes before its effects.
+        for news in self.faults.news.drain(..) {
+            self.outputs.control(news);
+        }
+        self.outputs.report(HostReport::NextUndo(self.faults.next_undo()));
+
+        self.node.set_other_links(self.faults.conditions());
+        for order in self.faults.orders() {
+            self.node.order(order);
+        }
     }
 
     fn toggle_payments(&mut self) -> Receipt {

@@ -15,13 +15,13 @@ use crate::shutdown::Shutdown;
 use rumormill_node::Node;
 use rumormill_node::capture::Scope;
 use rumormill_node::chain::limits::MAX_MEMORY_PLOT;
-use rumormill_node::chain::{NodeId, PlotSource};
+use rumormill_node::chain::{KeyPair, NodeId, PlotSource};
 use rumormill_node::net::{NodeBuilder, NodeClient, StartError, Upnp, Workers};
 use rumormill_node::proto::{Config, ProtocolFactories};
 use rumormill_node::store::limits::CHAIN_FILE;
 use rumormill_node::store::plot_file::{self, PlotFile};
 use rumormill_scenario::class::{Follower, Instruction, Reporter};
-use rumormill_scenario::run::DeletionWatch;
+use rumormill_scenario::run::{DeletionWatch, OwnFaults};
 use rumormill_scenario::state::model::{Abilities, HostCommand};
 use rumormill_scenario::{NodeClients, system_time};
 use std::path::{Path, PathBuf};
@@ -57,8 +57,9 @@ pub(super) async fn start(
 
     let config = complete_config(plan, id, plot.as_ref(), protocols.situation);
     let follower = Follower::new(config.mining);
+    let keys = home.keys.clone();
     let builder = builder(plan, home, plot).config(config).listen(listen).event_sink(0, session.sink(plan, &id));
-    let builder = with_protocols(builder, plan, protocols.factories);
+    let builder = with_protocols(builder, plan, protocols.factories, keys);
     let (builder, instructions) = with_class(builder, plan, session);
     let node = builder.spawn().await.map_err(|error| start_error(&error))?;
 
@@ -78,7 +79,7 @@ pub(super) async fn start(
     let (sender, commands) = unbounded_channel();
     // The node may have stopped already.
     let on_command = move |command| drop(sender.send(command));
-    let abilities = Abilities { peers: true, traffic: true, ..Abilities::default() };
+    let abilities = Abilities { faults: true, peers: true, traffic: true, ..Abilities::default() };
     session.shared.show(&plan.session, abilities, on_command, shutdown.clone())?;
 
     Ok(RunningNode { node, rpc, commands, instructions, follower })
@@ -155,11 +156,12 @@ fn builder(plan: &StartPlan<'_>, home: Home, plot: Option<PlotFile>) -> NodeBuil
     builder
 }
 
-fn with_protocols(builder: NodeBuilder, plan: &StartPlan<'_>, mut factories: ProtocolFactories) -> NodeBuilder {
+fn with_protocols(builder: NodeBuilder, plan: &StartPlan<'_>, mut factories: ProtocolFactories, keys: KeyPair) -> NodeBuilder {
     if plan.session.shows_messages() {
         factories = factories.traced();
     }
-    match factories.behavior(None) {
+    let can_misbehave = plan.is_in_lab && plan.session.has_dashboard();
+    match factories.behavior(can_misbehave.then(|| OwnFaults::behavior(keys))) {
         Some(behavior) => builder.behavior(behavior),
         None => builder,
     }

@@ -138,7 +138,7 @@ impl App {
             Handler::Menu => {
                 // The Faults view has no selected node.
                 if ui.view() == ViewId::Faults {
-                    pages.open(Screen::View(ViewId::Cluster), ui);
+                    pages.open(Screen::View(problems::home(&ui.snapshot)), ui);
                 }
                 pages.menu = Menu::new(ui);
                 ui.location.cover(Overlay::Menu);

@@ -53,7 +53,7 @@ const COMMANDS: &[Command] = &[
     command("restart", "[NODE]", Requires::Cluster, "restarts a node", |arguments| {
         send(HostCommand::inject(Fault::Restart(arguments.node().into()), None))
     }),
-    command("pause-node", "[NODE] [TIME]", Requires::Faults, "pauses a node, or resumes it", |arguments| {
+    command("pause-node", "[NODE] [TIME]", Requires::Network, "pauses a node, or resumes it", |arguments| {
         let node = arguments.node();
         if fault_keys::active_pause(arguments.ui, node) {
             return send(HostCommand::Resume(node));
@@ -63,7 +63,7 @@ const COMMANDS: &[Command] = &[
     command(
         "partition",
         "NODE... [TIME]",
-        Requires::Faults,
+        Requires::Network,
         "cuts nodes off from all others, as in partition n0..n3",
         |arguments| {
             let group = arguments.nodes();
@@ -73,7 +73,7 @@ const COMMANDS: &[Command] = &[
             }
         },
     ),
-    command("cut", "[NODE] [NODE] [TIME]", Requires::Faults, "cuts a link, or all links of a node", |arguments| {
+    command("cut", "[NODE] [NODE] [TIME]", Requires::Network, "cuts a link, or all links of a node", |arguments| {
         arguments.link(|_| Ok(LinkChange::cut()))
     }),
     command("latency", "[NODE] [NODE] DELAY [TIME]", Requires::Faults, "delays links, as in latency n0 200ms", |arguments| {
@@ -96,7 +96,7 @@ const COMMANDS: &[Command] = &[
     command(
         "fault",
         "KEY=VALUE...",
-        Requires::Faults,
+        Requires::Network,
         "injects any fault of a preset, as in fault disk_full=n3 for=20s",
         |arguments| {
             let text = std::mem::take(&mut arguments.words).join(" ");
@@ -139,7 +139,7 @@ const COMMANDS: &[Command] = &[
     command(
         "misbehave",
         "[NODE] HOW [TIME]",
-        Requires::Cluster,
+        Requires::LocalFaults,
         "has a node break the rules, as in misbehave n3 spam",
         |arguments| {
             let how = arguments.take(Kind::Word, |text, _| text.parse().ok());
@@ -149,7 +149,7 @@ const COMMANDS: &[Command] = &[
             send(HostCommand::Misbehave { node, how, duration })
         },
     ),
-    command("behave", "[NODE]", Requires::Cluster, "ends a node's misbehavior, and has it pardoned", |arguments| {
+    command("behave", "[NODE]", Requires::LocalFaults, "ends a node's misbehavior; a cluster pardons it", |arguments| {
         send(HostCommand::Behave(arguments.node()))
     }),
     command("mining", "[NODE|all] on|off", Requires::Miners, "starts or stops mining, as in mining all off", |arguments| {

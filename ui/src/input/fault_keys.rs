@@ -18,6 +18,9 @@ pub(crate) const NODE_FAULT: Option<Duration> = Some(Duration::from_secs(30));
 /// The same for faults of links.
 pub(crate) const LINK_FAULT: Option<Duration> = Some(Duration::from_secs(60));
 
+/// Enough for a single node to lose some races, although it applies in only one direction.
+const OWN_LATENCY: Duration = Duration::from_millis(500);
+
 /// Whether a fault pauses a node.
 pub(crate) fn active_pause(ui: &UiState, node: u32) -> bool {
     ui.snapshot.active_fault(FaultKind::Pause, node).is_some()
@@ -42,6 +45,14 @@ pub(crate) fn outcome(action: Action, ui: &UiState, link: Result<Option<u32>, St
     };
     let is_class = snapshot.ranking.is_some();
     match action {
+        Action::Partition if snapshot.is_own_node() => {
+            let command = HostCommand::inject(Fault::separate([index]), NODE_FAULT);
+            Outcome::Prompt(PopUp::for_own_node("Go offline", "Your node leaves its peers, and carries on alone", command))
+        }
+        Action::Latency if snapshot.is_own_node() => {
+            let command = HostCommand::inject(Fault::link(index, None, LinkChange::latency(OWN_LATENCY)), LINK_FAULT);
+            Outcome::Prompt(PopUp::for_own_node("Slow your links", "The delay of all that your node sends", command))
+        }
         Action::Kill => prompt(format!("Kill {name}"), HostCommand::inject(Fault::Kill(index.into()), NODE_FAULT)),
         Action::Restart => Outcome::Send(HostCommand::inject(Fault::Restart(index.into()), None)),
         Action::PauseNode if active_pause(ui, index) => Outcome::Send(HostCommand::Resume(index)),

@@ -25,6 +25,7 @@ pub(crate) fn works_now(action: Action, ui: &UiState) -> bool {
         HashPower => takes_commands(ui, node) && has_proof_of_work && (node.mining.is_none() || others_mine(ui, node)),
 
         Kill | PauseNode | Ban | Unban => node.is_running(),
+        Partition | Latency if snapshot.is_own_node() => !snapshot.is_offline(),
         // The selected link may have been removed since.
         Cut | Latency | Loss | Bandwidth if let Some(other) = ui.here().link_to => {
             snapshot.linked_nodes(node.index).contains(&other)
@@ -56,7 +57,7 @@ fn takes_commands(ui: &UiState, node: &Node) -> bool {
 
 fn can_attack(ui: &UiState, node: &Node) -> bool {
     let is_honest = node.adversary.is_none() && ui.snapshot.active_fault(FaultKind::Other, node.index).is_none();
-    is_honest && takes_commands(ui, node)
+    is_honest && !ui.host_status.must_behave && takes_commands(ui, node)
 }
 
 fn can_spend_twice(ui: &UiState, node: &Node) -> bool {

@@ -44,6 +44,11 @@ pub(crate) fn outcome(action: Action, ui: &UiState) -> Outcome {
     let command = command(action, ui);
     let HostCommand::Misbehave { node, how, .. } = command else { return Outcome::Send(command) };
 
+    if ui.snapshot.is_own_node() {
+        let help = "It stops once you are banned: for 10 s, then 1 min, then 10 min";
+        return Outcome::Prompt(PopUp::for_own_node(&format!("Start {}", how.activity()), help, command));
+    }
+
     let title = format!("{} {}", ui.snapshot.node_name(node), how.action());
     Outcome::Prompt(PopUp::new(title, command))
 }

@@ -232,6 +232,15 @@ impl PopUp {
         Self { title, help, command: Some(command), fields, ..Self::default() }
     }
 
+    /// The same for a fault of a single node, which always has an end.
+    pub(crate) fn for_own_node(title: &str, help: &'static str, command: HostCommand) -> Self {
+        let mut popup = Self { help, ..Self::new(title.to_owned(), command) };
+        if let Some(lasts) = popup.fields.last_mut() {
+            lasts.unit = Unit::Seconds(None);
+        }
+        popup
+    }
+
     /// What a command does, and the fields for its details.
     fn fields_of(mut command: HostCommand) -> (&'static str, Vec<Field>) {
         let (help, detail) = match &command {

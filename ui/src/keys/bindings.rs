@@ -47,7 +47,12 @@ const fn hint(action: Action, name: &'static str, keys: &'static [Key]) -> KeyBi
 
 /// A fault of the selected node or of its links.
 const fn fault(action: Action, name: &'static str, keys: &'static [Key]) -> KeyBinding {
-    hint(action, name, keys).faults(FAULT_VIEWS)
+    hint(action, name, keys).views(FAULT_VIEWS).requires(Requires::Network)
+}
+
+/// A fault of a single node.
+const fn own_fault(action: Action, name: &'static str, keys: &'static [Key]) -> KeyBinding {
+    bind(action, name, keys).views(&[ViewId::Node, ViewId::Peers]).requires(Requires::OwnFaults)
 }
 
 /// It has no key, and is chosen from the menu.
@@ -120,6 +125,7 @@ impl KeyBinding {
 const BACKSPACE: &[Key] = &[key(KeyCode::Backspace), ctrl('h')];
 
 const REFORM: &str = "Its peers pardon it. Watch it reconnect and catch up.";
+const OWN_REFORM: &str = "Your reputation recovers slowly, and any ban has to run out.";
 
 /// Views with a selected node whose links can be changed.
 const FAULT_VIEWS: &[ViewId] = &[ViewId::Cluster, ViewId::Node, ViewId::Peers];
@@ -207,7 +213,7 @@ pub(crate) fn main_actions(mode: InputMode, snapshot: &Snapshot, shows_diagram: 
             Quit,
         ],
         InputMode::View(ViewId::Node) if snapshot.is_single() => {
-            &[Menu, Up, Down, Enter, Pay, Traffic, Connect, Ban, CommandLine, NextPanel, Publish, Filter, Help, Quit]
+            &[Menu, Publish, Pay, Undo, Traffic, Connect, Up, Down, Enter, Ban, CommandLine, NextPanel, Filter, Help, Quit]
         }
         _ => return None,
     })
@@ -332,7 +338,8 @@ static TABLE: &[KeyBinding] = &[
         "With a low limit, watch blocks and pings queue up.",
     ),
     bind(Action::PauseNode, "pause node", &[ch('z')])
-        .faults(FAULT_VIEWS)
+        .views(FAULT_VIEWS)
+        .requires(Requires::Network)
         .help("Pauses or resumes the selected node")
         .menu(Fail, "Pause", "Its connections stay open. Watch how long its peers take to notice.")
         .or("Resume", "Watch it reconnect and catch up."),
@@ -404,6 +411,32 @@ static TABLE: &[KeyBinding] = &[
     edit(Action::DoubleSpend, "double spend", &[ch('!')])
         .help("Makes the selected node double-spend against the marked node or a peer, with borrowed hash power")
         .menu(Misbehave, "Double-spend", "It pays a peer, and takes the coins back. Watch its secret branch race the chain."),
+    own_fault(Action::Partition, "offline", &[ch('p')]).help("Takes a single node offline").menu(
+        Fail,
+        "Go offline",
+        "You mine alone. Watch which chain wins when you come back, and what happens to your balance.",
+    ),
+    own_fault(Action::Latency, "slow links", &[ch('l')]).help("Delays all that a single node sends").menu(
+        Fail,
+        "Slow your links",
+        "Watch the pings rise. Your blocks arrive late, so more of them lose a race.",
+    ),
+    own_fault(Action::Spam, "spam", &[])
+        .help("Makes a single node spam its peers, or stop")
+        .menu(Misbehave, "Spam your peers", "You flood them with pings. They see your reputation fall, until they ban you.")
+        .or("Stop spamming", OWN_REFORM),
+    own_fault(Action::InvalidBlocks, "invalid blocks", &[])
+        .help("Makes a single node send invalid blocks, or stop")
+        .menu(
+            Misbehave,
+            "Send invalid blocks",
+            "You pay yourself twice the reward. Peers check each block, so they ban you at once.",
+        )
+        .or("Stop invalid blocks", OWN_REFORM),
+    own_fault(Action::ForgedPayments, "forged payments", &[])
+        .help("Makes a single node forge payments, or stop")
+        .menu(Misbehave, "Forge payments", "Peers check each signature. They see your reputation fall, until they ban you.")
+        .or("Stop forging", OWN_REFORM),
     hint(Action::UndoSelected, "undo this", &[ch('U')]).faults(&[ViewId::Faults]).help("Undoes the selected fault"),
     hint(Action::Undo, "undo", &[ch('u')])
         .faults(&[ViewId::Cluster, ViewId::Node, ViewId::Peers, ViewId::Faults])

@@ -204,8 +204,14 @@ pub(crate) enum Scope {
 pub(crate) enum Requires {
     Nothing,
     Faults,
+    /// Faults in a cluster or a class.
+    Network,
     /// Faults of nodes on this machine.
+    LocalFaults,
+    /// The same in a cluster.
     Cluster,
+    /// The same for a single node.
+    OwnFaults,
     Peers,
     /// The same on the dashboard of one node.
     SingleNode,
@@ -236,9 +242,12 @@ impl Requires {
         match self {
             Self::Nothing => true,
             Self::Faults => controls.faults && !is_replay,
-            Self::Cluster => controls.faults && !is_replay && snapshot.ranking.is_none(),
+            Self::Network => Self::Faults.is_met(snapshot) && !snapshot.is_own_node(),
+            Self::LocalFaults => Self::Faults.is_met(snapshot) && snapshot.ranking.is_none(),
+            Self::Cluster => Self::LocalFaults.is_met(snapshot) && !snapshot.is_own_node(),
+            Self::OwnFaults => Self::Faults.is_met(snapshot) && snapshot.is_own_node(),
             Self::Peers => controls.peers && !is_replay,
-            Self::SingleNode => controls.peers && !is_replay && !controls.faults && !controls.joining,
+            Self::SingleNode => controls.peers && !is_replay && !Self::Network.is_met(snapshot) && !controls.joining,
             Self::Miners => controls.peers && !is_replay && snapshot.ranking.is_none(),
             Self::Traffic => controls.traffic && !is_replay,
             Self::Pause => controls.pause,
@@ -260,6 +269,8 @@ impl Requires {
     /// Why it is not met, and where it is.
     pub(crate) const fn reason(self, snapshot: &Snapshot) -> &'static str {
         match self {
+            Self::Network | Self::OwnFaults => Self::Faults.reason(snapshot),
+            Self::LocalFaults => Self::Cluster.reason(snapshot),
             Self::Faults
             | Self::Cluster
             | Self::Peers
@@ -499,10 +510,10 @@ impl KeyMap {
         let controls =
             Abilities { faults: true, peers: true, pause: true, step: true, speed: true, joining: false, traffic: true };
         let run = Snapshot { controls, stage: Some(Default::default()), ..Snapshot::default() };
-        let single = Snapshot { controls: Abilities { faults: false, ..controls }, ..Snapshot::default() };
+        let single = Snapshot { controls, kind: RunKind::Node, ..Snapshot::default() };
         let class = Snapshot { ranking: Some(Vec::new()), ..run.clone() };
         let replay = Snapshot { recording: Some(Recording::default()), ..class.clone() };
-        let watch = Snapshot { kind: RunKind::Watch, ..single.clone() };
+        let watch = Snapshot { controls: Abilities { faults: false, ..controls }, kind: RunKind::Watch, ..Snapshot::default() };
         let modes = ViewId::ALL.iter().copied().map(InputMode::View).chain([
             InputMode::Stage,
             InputMode::Help,

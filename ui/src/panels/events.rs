@@ -146,7 +146,8 @@ impl Events {
         Outcome::Open(Screen::LogAt { node: event.reporter, at: event.at })
     }
 
-    /// The newest events get more rows if they need them, as long as three events remain visible.
+    /// The newest events get more rows if they need them, as long as three events remain visible. Two are enough for a single node,
+    /// whose user has to read why their coins are gone.
     pub(crate) fn draw(&mut self, ctx: &mut RenderContext<'_>, area: Rect) {
         let theme = ctx.theme;
         let events = self.rows(ctx.ui);
@@ -156,7 +157,8 @@ impl Events {
         let time =
             events[visible.clone()].last().map_or(0, |oldest| ctx.ui.event_time(oldest.event).len()).max(ctx.time_columns());
         let columns = usize::from(area.width).saturating_sub(time + if size == Size::Full { 6 } else { 4 });
-        let needed = (selected + 1).saturating_sub(visible.start).max(events.len().min(3));
+        let fewest = if ctx.snapshot.is_own_node() { 2 } else { 3 };
+        let needed = (selected + 1).saturating_sub(visible.start).max(events.len().min(fewest));
         let mut spare_rows = rows.saturating_sub(needed);
 
         let is_incomplete = ctx.snapshot.nodes.iter().any(|node| node.lacks_history);

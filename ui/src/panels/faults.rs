@@ -49,7 +49,8 @@ pub(crate) fn list(ctx: &mut RenderContext<'_>, area: Rect, cursor: &mut Cursor<
         };
         return ctx.placeholder(inside, &hint);
     }
-    let inside = ctx.column_titles(inside, faults.len() * 2, "  #   fault and its line in a preset", "time left");
+    let title = if ctx.snapshot.is_own_node() { "  #   fault" } else { "  #   fault and its line in a preset" };
+    let inside = ctx.column_titles(inside, faults.len() * 2, title, "time left");
     // With enough room, each fault has a second row for its line in a preset.
     let height = if usize::from(inside.height) >= faults.len() * 2 { 2 } else { 1 };
     let (selected, visible) = cursor.visible(usize::from(inside.height) / height, faults, |fault| fault.number);

@@ -50,6 +50,7 @@ impl View for Faults {
         match panel {
             TIMELINE => !snapshot.timeline.is_empty(),
             EXPECTATIONS => !snapshot.expectations.is_empty(),
+            LINKS => !snapshot.is_own_node(),
             _ => true,
         }
     }
@@ -108,6 +109,10 @@ impl View for Faults {
     }
 
     fn areas(&self, ctx: &RenderContext<'_>, area: Rect) -> Vec<(Panel, Rect)> {
+        if ctx.snapshot.is_own_node() {
+            return vec![(FAULTS, area)];
+        }
+
         let size = Size::of(ctx.buf.area);
         let expectations = ctx.snapshot.expectations.len();
         let if_present = |panel, length| if self.has_panel(ctx.ui, panel) { length } else { 0 };

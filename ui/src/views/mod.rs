@@ -133,7 +133,11 @@ impl ViewId {
 
     /// Whether the run has anything for it to show.
     pub(crate) fn applies_to(self, snapshot: &Snapshot) -> bool {
-        !matches!(self, Self::Cluster | Self::Faults) || !snapshot.is_single()
+        match self {
+            Self::Cluster => !snapshot.is_single(),
+            Self::Faults => !snapshot.is_single() || snapshot.is_own_node(),
+            _ => true,
+        }
     }
 
     /// What its tab says. Nobody can inject faults into watched nodes, which leaves only their links.

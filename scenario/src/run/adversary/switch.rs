@@ -1,4 +1,4 @@
-//! The honest nodes of a cluster, which the user can make misbehave and behave again.
+//! An honest node, which the user can make misbehave and behave again.
 
 use super::Honest;
 use super::adversarial_node::{AdversarialNode, Attack};

@@ -8,7 +8,8 @@ use rumormill_node::chain::NodeId;
 use rumormill_node::proto::{Event, NodeEvent, SyncPhase};
 use std::time::Duration;
 
-const NOTHING_TO_UNDO: &str = "no fault is active: there is nothing to undo";
+pub(super) const ENDED_ALREADY: &str = "that has ended already, so nothing was undone";
+pub(super) const NOTHING_TO_UNDO: &str = "no fault is active: there is nothing to undo";
 
 impl FaultScheduler {
     /// Ends the pause of a node. Returns a description of what was done.
@@ -57,7 +58,7 @@ impl FaultScheduler {
         };
 
         let mut entries = self.in_force.iter().skip_while(|entry| entry.id != id);
-        let entry = entries.next().ok_or("that has ended already, so nothing was undone")?;
+        let entry = entries.next().ok_or(ENDED_ALREADY)?;
         if entry.is_lasting() && entries.any(Entry::is_lasting) {
             return Err("another change has followed that one, so nothing was undone".to_owned());
         }

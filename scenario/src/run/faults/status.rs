@@ -14,7 +14,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 /// What a change of a link does first of all.
-fn link_kind(change: &LinkChange) -> FaultKind {
+pub(super) fn link_kind(change: &LinkChange) -> FaultKind {
     match change {
         LinkChange { latency: Some(_), .. } => FaultKind::Latency,
         LinkChange { loss: Some(_), .. } => FaultKind::Loss,

@@ -3,11 +3,26 @@
 use super::WARM_UP;
 use super::finding::{Barrier, Finding, Isolation};
 use super::readiness::{RECENT, is_alone};
-use crate::state::model::{Absence, Ban, Node, Snapshot};
+use crate::state::model::{Absence, AbsentPeer, Ban, Node, Snapshot};
 use crate::state::records::Reason;
 use rumormill_node::proto::host_name;
 use std::net::SocketAddr;
 use std::time::Duration;
+
+impl AbsentPeer {
+    fn reason(&self) -> Option<Reason> {
+        match &self.absence {
+            Absence::Dialing => None,
+            Absence::Refused(reason) | Absence::Left(reason) => Some(Reason::of(reason)),
+        }
+    }
+
+    /// Whether its last word was that it has banned the node.
+    #[doc(hidden)]
+    pub fn has_banned_node(&self) -> bool {
+        self.reason() == Some(Reason::Banned)
+    }
+}
 
 /// Whether a node has found no peer although it had enough time.
 pub fn has_no_peers(snapshot: &Snapshot, node: &Node) -> bool {
@@ -19,7 +34,7 @@ pub(super) fn no_peers<'a>(snapshot: &'a Snapshot, node: &'a Node) -> Option<Fin
 }
 
 fn why_alone<'a>(snapshot: &'a Snapshot, node: &'a Node) -> Isolation<'a> {
-    if snapshot.has_cut_link(node.index) {
+    if snapshot.has_cut_link(node.index) || snapshot.is_offline() {
         return Isolation::Barrier(Barrier::Fault);
     }
     if let Some(ban) = ban_between(snapshot, &|one, other| one == node.index || other == node.index) {

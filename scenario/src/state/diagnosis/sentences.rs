@@ -169,7 +169,7 @@ fn down(snapshot: &Snapshot, node: &Node) -> Words {
     };
     let remedy = match snapshot.kind {
         // Members of a class run on other machines.
-        _ if snapshot.controls.faults && snapshot.ranking.is_none() => Remedy::Restart,
+        _ if snapshot.controls.faults && snapshot.ranking.is_none() && !snapshot.is_own_node() => Remedy::Restart,
         RunKind::Watch if !snapshot.is_single() => Remedy::ShowLastLines,
         _ => Remedy::ShowLog,
     };
@@ -200,6 +200,9 @@ fn no_peers(snapshot: &Snapshot, node: &Node, why: Isolation<'_>) -> Words {
         }
         Isolation::Absent(peer, reason) if Reason::of(reason) == Reason::Stopped => {
             say(format!("{alone}, because {} shut down", peer.name))
+        }
+        Isolation::Absent(peer, _) if snapshot.is_single() && peer.has_banned_node() => {
+            say(format!("{alone}, because {} banned it", peer.name)).advice("It can reconnect when the ban ends")
         }
         Isolation::Absent(peer, reason) => say(alone).detail(&format!("{}: {reason}", peer.name)),
         Isolation::Unknown => say(alone).remedy(Remedy::ShowLog),

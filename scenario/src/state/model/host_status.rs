@@ -14,6 +14,7 @@ pub enum HostReport {
     Answer(Answer),
     NextUndo(Option<Undoable>),
     NoProofOfWork,
+    NoMisbehavior,
     HiddenExpectations(usize),
 }
 
@@ -28,6 +29,8 @@ pub struct HostStatus {
     pub next_undo: Option<Undoable>,
     /// Blocks take time instead of hashes, so nothing can hurry them.
     pub lacks_proof_of_work: bool,
+    /// The node is on a public network.
+    pub must_behave: bool,
     /// How many of the first expectations the dashboard leaves out. Those of a protocol come after them.
     pub(crate) hidden_expectations: usize,
 }
@@ -42,6 +45,7 @@ impl HostStatus {
             }
             HostReport::NextUndo(next) => self.next_undo = next,
             HostReport::NoProofOfWork => self.lacks_proof_of_work = true,
+            HostReport::NoMisbehavior => self.must_behave = true,
             HostReport::HiddenExpectations(count) => self.hidden_expectations = count,
         }
     }

@@ -44,7 +44,20 @@ impl Snapshot {
 
     /// The same for a snapshot whose nodes are not filled in yet.
     pub(crate) const fn is_single_with(&self, nodes: usize) -> bool {
-        nodes == 1 && self.seed.is_none() && self.ranking.is_none() && !self.controls.faults && !self.controls.joining
+        let can_grow = self.controls.joining || self.controls.faults && !self.is_own_node();
+        nodes == 1 && self.seed.is_none() && self.ranking.is_none() && !can_grow
+    }
+
+    /// Whether this is the run of `rumormill node`, rather than a view of it from elsewhere.
+    #[doc(hidden)]
+    pub const fn is_own_node(&self) -> bool {
+        matches!(self.kind, super::RunKind::Node)
+    }
+
+    /// Whether its user has taken that node offline.
+    #[doc(hidden)]
+    pub fn is_offline(&self) -> bool {
+        self.is_own_node() && self.faults.iter().any(|fault| fault.kind == FaultKind::Partition)
     }
 
     /// This snapshot, and those of the [other networks](Self::other_networks).

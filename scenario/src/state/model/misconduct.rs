@@ -26,6 +26,16 @@ impl Misconduct {
         }
     }
 
+    /// What the user is doing, if it is their own node.
+    #[doc(hidden)]
+    pub const fn activity(self) -> &'static str {
+        match self {
+            Self::Spam => "spamming",
+            Self::InvalidBlocks => "sending invalid blocks",
+            Self::ForgedPayments => "forging payments",
+        }
+    }
+
     /// What a node does, to follow its name.
     pub const fn action(self) -> &'static str {
         match self {

@@ -28,7 +28,7 @@ static KNOWN: LazyLock<Vec<(String, Reason)>> = LazyLock::new(|| {
         (Reason::SHUT_DOWN.to_owned(), Reason::Stopped),
         (DialError::Refused.to_string(), Reason::NoAnswer),
         (DisconnectReason::Goodbye(GoodbyeReason::Reputation).to_string(), Reason::Rejected),
-        (DisconnectReason::Goodbye(GoodbyeReason::Banned).to_string(), Reason::Rejected),
+        (DisconnectReason::Goodbye(GoodbyeReason::Banned).to_string(), Reason::Banned),
     ];
     for (misbehavior, words) in OFFENSES {
         known.push((misbehavior.to_string(), Reason::Offense(words)));
@@ -47,6 +47,8 @@ pub(crate) enum Reason {
     Offense(&'static str),
     /// The peer says that this node has.
     Rejected,
+    /// It has also banned this node.
+    Banned,
     /// Another node runs with this one's key.
     SameKey,
     Other,

@@ -5,7 +5,7 @@
 
 use crate::state::limits::{FORMER_PEERS, HANDOVER, UNREACHED_PEERS};
 use crate::state::model::{self, Absence, EndedBy, Node, Peer};
-use crate::state::records::Happening;
+use crate::state::records::{Happening, Reason};
 use crate::state::topics::context::Context;
 use crate::state::topics::messages::{LinkTraffic, Traffic};
 use crate::state::topics::names::address_name;
@@ -119,22 +119,23 @@ impl AbsentPeers {
             DisconnectReason::WrongChain { .. } => "it uses a different --network or --chain".to_owned(),
             _ => reason.to_string(),
         };
+        let is_better_reason = has_other_chain || Reason::of(&text) == Reason::Banned;
         self.note_attempt(
             AbsentPeer { has_other_chain, ..AbsentPeer::new(at, address, Absence::Refused(text)) },
-            has_other_chain,
+            is_better_reason,
         );
     }
 
     /// Why a peer left, or why the last attempt failed, says more than that the node dials again. Only a peer that has returned with other
-    /// settings has a better reason.
-    fn note_attempt(&mut self, attempt: AbsentPeer, is_mismatch: bool) {
+    /// settings, or has banned the node, has a better reason.
+    fn note_attempt(&mut self, attempt: AbsentPeer, is_better_reason: bool) {
         let Some(known) = self.0.iter_mut().find(|known| known.address == attempt.address) else {
             return self.insert(attempt);
         };
 
         let known = known.edit();
         known.next_attempt = attempt.next_attempt;
-        if is_mismatch || attempt.absence != Absence::Dialing && !matches!(known.absence, Absence::Left(_)) {
+        if is_better_reason || attempt.absence != Absence::Dialing && !matches!(known.absence, Absence::Left(_)) {
             known.absence = attempt.absence;
             known.has_other_chain = attempt.has_other_chain;
         }

@@ -2,7 +2,7 @@
 
 use super::double_spend::Race;
 use super::progress::{Progress, Tone};
-use super::{identifies, misconduct};
+use super::{identifies, misconduct, own_fault};
 use rumormill_scenario::state::describe_status;
 use rumormill_scenario::state::diagnosis::{Assessment, Condition};
 use rumormill_scenario::state::model::{
@@ -59,6 +59,17 @@ impl Deed {
     pub(super) fn progress(&mut self, snapshot: &Snapshot, assessment: &Assessment, yours: &[Arc<Relay>]) -> Option<Progress> {
         match self {
             Self::Sent(sent) => Some(of_sent(snapshot, yours.iter().rfind(|relay| identifies(*sent, relay))?)),
+            Self::Misconduct { fault, ended_at, .. } | Self::Fault { number: fault, ended_at, .. } if snapshot.is_own_node() => {
+                let node = snapshot.nodes.first()?;
+                if let Some(fault) = listed(snapshot, *fault) {
+                    return Some(own_fault::during(node, fault));
+                }
+
+                let since = *ended_at.get_or_insert(snapshot.clock.elapsed);
+                let mut progress = own_fault::after(node, assessment);
+                progress.is_outcome |= snapshot.clock.elapsed >= since + SETTLING;
+                Some(progress)
+            }
             Self::Misconduct { fault, node, how, ended_at } => {
                 let node = running(snapshot, *node)?;
                 if let Some(fault) = listed(snapshot, *fault) {

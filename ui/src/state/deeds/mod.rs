@@ -5,6 +5,7 @@
 mod deed;
 mod double_spend;
 mod misconduct;
+mod own_fault;
 mod progress;
 
 pub(super) use misconduct::latest_view;

@@ -5,6 +5,7 @@
 //! | Episode | Its parts |
 //! |---|---|
 //! | Nodes drop or ban a peer for an offense | Its penalties, and the drops and returns of those links |
+//! | Its peers drop or ban a single node, or take it back | The drops and returns of those links |
 //! | The user or the preset acts | The nodes that end or start at once, and their links |
 //! | A node ends, starts, or both within a minute | The links that it loses meanwhile, and the first return of each |
 //! | The network splits | The bans and the drops between its sides |
@@ -22,7 +23,7 @@ pub(crate) use sanctions::{Measure, Sanction};
 use super::history::{Cause, History};
 use super::split::Sides;
 use crate::state::limits::{RESTART_GAP, SAME_LOSS, SAME_MOMENT};
-use crate::state::records::{Happening, Incident, Reason};
+use crate::state::records::{Happening, Incident, NamedPeer, Reason};
 use crate::state::topics::journal::{Comeback, ends_run};
 use crate::state::topics::names::Names;
 use rumormill_node::chain::NodeId;
@@ -55,6 +56,9 @@ pub(crate) struct Action {
 pub(crate) enum Story {
     Action(Action),
     Sanction(Sanction),
+    /// These peers have taken a measure against a single node.
+    Expelled(Measure, Vec<NamedPeer>),
+    Readmitted(Vec<NamedPeer>),
     Began(Cause),
     /// A watcher has found it, and doesn't know since when it has lasted.
     Found(Cause),
@@ -141,6 +145,9 @@ pub(crate) fn episodes(mut reports: Vec<Report>, actions: &[Action], names: &Nam
     let mut grouping = Grouping { loose, episodes: Vec::new() };
 
     grouping.sanctions();
+    if names.count() == 1 {
+        grouping.expulsions();
+    }
     // The latest action that fits a report is its cause.
     for action in actions.iter().rev() {
         grouping.action(action);

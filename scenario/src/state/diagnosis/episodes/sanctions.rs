@@ -4,6 +4,7 @@ use super::{Grouping, Loose, Report, Story, is_within};
 use crate::state::limits::{SAME_MISBEHAVIOR, SAME_MOMENT};
 use crate::state::model::EndedBy;
 use crate::state::records::{Happening, NamedPeer, Reason};
+use rumormill_node::proto::Time;
 use std::collections::BTreeSet;
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -30,7 +31,70 @@ fn sanction(Report { node, incident, .. }: &Report) -> Option<Sanction> {
     Some(Sanction { measure, judges: BTreeSet::from([*node]), culprit: peer.clone(), offense })
 }
 
+/// The measure that a peer says it has taken against the reporting node.
+fn suffered(what: &Happening) -> Option<Measure> {
+    match Reason::of(what.reason()?) {
+        Reason::Rejected => Some(Measure::Drop),
+        Reason::Banned => Some(Measure::Ban),
+        _ => None,
+    }
+}
+
+/// Each of them once.
+fn peers_in<'a>(reports: impl Iterator<Item = &'a Report>) -> Vec<NamedPeer> {
+    let mut peers: Vec<NamedPeer> = Vec::new();
+    for peer in reports.filter_map(|report| report.incident.what.peer()) {
+        if peers.iter().all(|known| known.id != peer.id) {
+            peers.push(peer.clone());
+        }
+    }
+    peers
+}
+
 impl Grouping {
+    /// The other side of sanctions, as a single node sees it: its peers drop it and ban it, and then it returns.
+    pub(super) fn expulsions(&mut self) {
+        while let Some((at, measure)) = self.end_of_expulsion() {
+            let drops = self.loose.iter().filter(|loose| loose.at() <= at + SAME_MOMENT && suffered(loose.what()).is_some());
+            let drops: Vec<_> = drops.map(|loose| (loose.link(), loose.at())).collect();
+            let parts = self.take(&mut |loose| {
+                let mut on_link = drops.iter().filter(|(link, _)| *link == loose.link());
+                on_link.clone().any(|(_, at)| *at <= loose.at()) && on_link.any(|(_, at)| loose.at() <= *at)
+            });
+
+            let judges = peers_in(parts.iter().filter(|part| suffered(&part.incident.what) == Some(measure)));
+            self.readmission(at, peers_in(parts.iter()));
+            self.tell(at, Story::Expelled(measure, judges), parts);
+        }
+    }
+
+    /// The first ban, or the last of the drops that haven't led to one.
+    fn end_of_expulsion(&self) -> Option<(Time, Measure)> {
+        let mut measures = self.loose.iter().filter_map(|loose| Some((loose.at(), suffered(loose.what())?)));
+        let mut last = measures.next()?;
+        for next in measures {
+            if last.1 == Measure::Ban || !is_within(next.0, last.0, SAME_MISBEHAVIOR) {
+                break;
+            }
+            last = next;
+        }
+        Some(last)
+    }
+
+    fn readmission(&mut self, expelled_at: Time, mut missing: Vec<NamedPeer>) {
+        let returns = self.take(&mut |loose| {
+            let Happening::Joined { peer } = loose.what() else { return false };
+            let is_return = loose.at() >= expelled_at && missing.iter().any(|known| known.id == peer.id);
+            if is_return {
+                missing.retain(|known| known.id != peer.id);
+            }
+            is_return
+        });
+        if let Some(last) = returns.last() {
+            self.tell(last.incident.at, Story::Readmitted(peers_in(returns.iter())), returns);
+        }
+    }
+
     pub(super) fn sanctions(&mut self) {
         self.restate_rejections();
         while let Some(first) = self.loose.iter().find_map(|loose| sanction(&loose.report)) {
@@ -42,7 +106,7 @@ impl Grouping {
     fn restate_rejections(&mut self) {
         for position in 0..self.loose.len() {
             let left = &self.loose[position];
-            if left.what().reason().map(Reason::of) != Some(Reason::Rejected) {
+            if suffered(left.what()).is_none() {
                 continue;
             }
 

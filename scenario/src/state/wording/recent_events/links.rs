@@ -47,7 +47,8 @@ pub(super) fn sentence(setting: Setting<'_>, row: &Row, repeats: Option<&str>, l
         last = match (length, Reason::of(reason)) {
             (Length::Full, _) => format!("{last}: {reason}"),
             (_, Reason::Stopped) => format!("{} shut down", peers(&links)),
-            (_, Reason::Rejected) if setting.is_single => format!("{} dropped or banned this node", peers(&links)),
+            (_, Reason::Rejected) if setting.is_single => format!("{} dropped this node", peers(&links)),
+            (_, Reason::Banned) if setting.is_single => format!("{} banned this node", peers(&links)),
             (_, reason) => last + &reason.clause(),
         };
     }

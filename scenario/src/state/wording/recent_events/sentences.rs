@@ -34,6 +34,9 @@ pub(super) fn story(setting: Setting<'_>, time: Time, story: &Story) -> RecentEv
         Story::Action(action) => (action.node.into_iter().collect(), Severity::Notice),
         Story::Sanction(Sanction { judges, measure: Measure::Drop, .. }) => (judges.clone(), Severity::Warning),
         Story::Sanction(Sanction { judges, measure: Measure::Ban, .. }) => (judges.clone(), Severity::Critical),
+        Story::Expelled(Measure::Drop, _) => (BTreeSet::new(), Severity::Warning),
+        Story::Expelled(Measure::Ban, _) => (BTreeSet::new(), Severity::Critical),
+        Story::Readmitted(_) => (BTreeSet::new(), Severity::Notice),
         Story::Began(cause) | Story::Found(cause) => (cause.nodes().into_iter().collect(), Severity::Warning),
         Story::Ended(cause) => (cause.nodes().into_iter().collect(), Severity::Notice),
     };
@@ -49,6 +52,9 @@ pub(super) fn story(setting: Setting<'_>, time: Time, story: &Story) -> RecentEv
             let verb = if *measure == Measure::Ban { "banned" } else { "dropped" };
             format!("{who} {verb} {}{}", called(setting, culprit), offense.clause())
         }
+        Story::Expelled(Measure::Drop, peers) => format!("{} dropped you for your reputation", all_called(setting, peers)),
+        Story::Expelled(Measure::Ban, peers) => format!("{} banned you", all_called(setting, peers)),
+        Story::Readmitted(peers) => format!("You are back with {}", all_called(setting, peers)),
         Story::Began(Cause::Split(_) | Cause::Partition(_)) => format!("{who} {was} cut off from the others"),
         Story::Found(Cause::Split(_) | Cause::Partition(_)) => format!("{who} {was} cut off before you began watching"),
         Story::Ended(Cause::Split(_) | Cause::Partition(_)) => format!("{who} {is} back"),
@@ -250,6 +256,11 @@ pub(super) fn common_reason(row: &Row) -> Option<&str> {
     let first = reasons.next()??;
     // One example of what a peer does wrong says more than none.
     (matches!(row.kind, Kind::Penalty(_)) || reasons.all(|reason| reason == Some(first))).then_some(first)
+}
+
+fn all_called(setting: Setting<'_>, peers: &[NamedPeer]) -> String {
+    let names: Vec<String> = peers.iter().map(|peer| called(setting, peer)).collect();
+    enumerate(&names, "peers")
 }
 
 /// An observed node has its present name, and any other peer the one that it had at the time.
