@@ -21,6 +21,7 @@ mod journal;
 pub(crate) mod lesson;
 pub mod log;
 pub(crate) mod node;
+pub(crate) mod own_address;
 pub(crate) mod own_node;
 mod plan;
 mod printing;

@@ -5,6 +5,7 @@ use super::dashboard::{RemoteNodes, Watch, pass_on};
 use crate::error::CliError;
 use crate::output::{report, write_stderr};
 use crate::page;
+use crate::session::own_address::own_address;
 use crate::session::{Outputs, RunClock, Session, SessionPlan, own_node, signals, thread_count};
 use crate::shutdown::Shutdown;
 use crate::timer;
@@ -16,7 +17,7 @@ use rumormill_scenario::class::{Aggregator, Class, ClassReport, Collector, Membe
 use rumormill_scenario::state::model::{Abilities, HostCommand, HostReport, LogLevel, RunKind};
 use rumormill_scenario::state::{Record, RunEvent, RunInfo, tee};
 use rumormill_scenario::system_time;
-use std::net::{IpAddr, Ipv4Addr, SocketAddr, UdpSocket};
+use std::net::{Ipv4Addr, SocketAddr};
 use std::path::Path;
 use std::pin::pin;
 use std::process::ExitCode;
@@ -204,22 +205,4 @@ async fn start_node(port: u16, origins: &[String], events: EventSink, collector:
         .workers(Workers::new(thread_count()))
         .protocol(collector);
     node.spawn().await.map_err(|error| CliError::Runtime(format!("--listen: {error}")))
-}
-
-/// The address of this machine in its network; `None` if it has none.
-fn own_address() -> Option<IpAddr> {
-    // Without a route to the Internet, an address in any network that this machine is connected to.
-    let routes = std::fs::read_to_string("/proc/net/route").unwrap_or_default();
-    let networks = routes.lines().filter_map(|line| u32::from_str_radix(line.split_whitespace().nth(1)?, 16).ok());
-    let others = networks.map(|network| {
-        let [a, b, c, d] = network.to_ne_bytes();
-        Ipv4Addr::new(a, b, c, d | 1)
-    });
-    // Connecting a UDP socket sends nothing, but determines the interface.
-    let address_toward = |other: Ipv4Addr| {
-        let socket = UdpSocket::bind((Ipv4Addr::UNSPECIFIED, 0)).ok()?;
-        socket.connect((other, 9)).ok()?;
-        Some(socket.local_addr().ok()?.ip())
-    };
-    std::iter::once(Ipv4Addr::new(192, 0, 2, 1)).chain(others).find_map(address_toward)
 }

@@ -1,5 +1,6 @@
 //! Runs a single node. [`run_steps`] lists the steps, and each has a file.
 
+mod directions;
 mod failures;
 mod guest_directory;
 mod open;
@@ -20,6 +21,7 @@ use plan::{Location, NodeKind, StartPlan};
 use rumormill_node::chain::NodeId;
 use rumormill_node::net::StopError;
 use rumormill_node::proto::ProtocolFactories;
+use rumormill_scenario::state::model::HostReport;
 use std::path::PathBuf;
 use std::process::ExitCode;
 
@@ -88,6 +90,11 @@ async fn run_steps(
         }
         None => return Ok(shutdown.reason().map_or(ExitCode::SUCCESS, Reason::exit_code)),
     };
+
+    if plan.session.has_dashboard() {
+        let directions = directions::of(&plan, &configuration.settings, arguments.cluster.as_deref(), running.node.address());
+        session.shared.outputs.report(HostReport::Directions(directions));
+    }
 
     let reason = serve::serve(&plan, arguments.traffic, &mut running, &session.shared.outputs, shutdown).await;
 

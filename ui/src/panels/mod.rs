@@ -9,6 +9,7 @@ pub(crate) mod blocks;
 pub(crate) mod cards;
 pub(crate) mod catch_up;
 pub(crate) mod chain;
+mod directions;
 pub(crate) mod downloads;
 pub(crate) mod events;
 pub(crate) mod expectations;

@@ -2,12 +2,14 @@
 
 use super::absent_peers;
 use super::bandwidth;
+use super::directions;
 use super::peer_details;
 use super::relays::contains;
 use crate::canvas::layout::{self, Size};
 use crate::canvas::line_writer::width;
 use crate::state::peer_rows::{PeerRow, Standing};
 use crate::state::{Hit, RenderContext, UiState};
+use crate::view_id::ViewId;
 use crate::widgets::frame::filter_note;
 use crate::widgets::table::{self, Cell, Column, SortKey, Table};
 use ratatui::layout::Rect;
@@ -280,7 +282,9 @@ impl Peers {
             return ctx.placeholder(list, "no match; Esc clears the filter");
         }
         if node.peers.is_empty() {
-            list = absent_peers::draw_advice(ctx, list, node, rows.len());
+            list = directions::draw(ctx, list, node, rows.len());
+        } else if ctx.ui.view() == ViewId::Node {
+            directions::draw_invitation(ctx, list, rows.len());
         }
 
         let mut columns = None;

@@ -22,6 +22,17 @@ impl AbsentPeer {
     pub fn has_banned_node(&self) -> bool {
         self.reason() == Some(Reason::Banned)
     }
+
+    /// Whether no node seems to listen at its address.
+    #[doc(hidden)]
+    pub fn is_not_answering(&self) -> bool {
+        matches!(self.reason(), None | Some(Reason::NoAnswer | Reason::Stopped))
+    }
+
+    /// Whether it is on another machine and has never answered, as a node that listens only on loopback doesn't.
+    pub(super) fn may_be_on_loopback(&self) -> bool {
+        self.id.is_none() && self.address.parse().is_ok_and(|address: SocketAddr| !address.ip().is_loopback())
+    }
 }
 
 /// Whether a node has found no peer although it had enough time.

@@ -196,7 +196,8 @@ fn no_peers(snapshot: &Snapshot, node: &Node, why: Isolation<'_>) -> Words {
         Isolation::NoAddress if snapshot.is_single() && snapshot.controls.peers => say(alone).remedy(Remedy::Connect),
         Isolation::NoAddress => say(alone).advice("Connect to it from another node, or start it with an address"),
         Isolation::Absent(peer, reason) if snapshot.is_single() && Reason::of(reason) == Reason::NoAnswer => {
-            say(format!("Can't reach {}", peer.address)).detail(&format!("{reason}, so {alone}")).advice("Is that node running?")
+            let advice = if peer.may_be_on_loopback() { "Is it running with --listen?" } else { "Is that node running?" };
+            say(format!("Can't reach {}", peer.address)).detail(&format!("{reason}, so {alone}")).advice(advice)
         }
         Isolation::Absent(peer, reason) if Reason::of(reason) == Reason::Stopped => {
             say(format!("{alone}, because {} shut down", peer.name))

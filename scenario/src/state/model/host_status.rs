@@ -1,6 +1,7 @@
-//! A host's answers and its next undo. Only its own dashboard needs them, so recordings and watchers don't get them.
+//! A host's answers, its next undo and its settings. Only its own dashboard needs them, so recordings and watchers don't get them.
 
 use super::{Answer, EntryId, FaultKind, FaultLine};
+use std::net::SocketAddr;
 
 /// The latest answers that are kept: more than a held key causes between two snapshots.
 const ANSWERS: usize = 32;
@@ -15,6 +16,7 @@ pub enum HostReport {
     NextUndo(Option<Undoable>),
     NoProofOfWork,
     NoMisbehavior,
+    Directions(Directions),
     HiddenExpectations(usize),
 }
 
@@ -31,6 +33,7 @@ pub struct HostStatus {
     pub lacks_proof_of_work: bool,
     /// The node is on a public network.
     pub must_behave: bool,
+    pub directions: Directions,
     /// How many of the first expectations the dashboard leaves out. Those of a protocol come after them.
     pub(crate) hidden_expectations: usize,
 }
@@ -46,6 +49,7 @@ impl HostStatus {
             HostReport::NextUndo(next) => self.next_undo = next,
             HostReport::NoProofOfWork => self.lacks_proof_of_work = true,
             HostReport::NoMisbehavior => self.must_behave = true,
+            HostReport::Directions(directions) => self.directions = directions,
             HostReport::HiddenExpectations(count) => self.hidden_expectations = count,
         }
     }
@@ -55,6 +59,18 @@ impl HostStatus {
         let new = self.answer_count.saturating_sub(count);
         &self.answers[self.answers.len().saturating_sub(new)..]
     }
+}
+
+/// What it takes to start a peer for a single node.
+#[doc(hidden)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Directions {
+    /// Where other machines can dial the node.
+    pub address: Option<SocketAddr>,
+    /// The words that put another node on the same chain and transport.
+    pub options: Vec<String>,
+    /// The ports of the peers that the user has named. Their hosts may be names, which only the node resolves.
+    pub dialed_ports: Vec<u16>,
 }
 
 /// Something in force that the user can undo.

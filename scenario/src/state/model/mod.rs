@@ -53,7 +53,7 @@ pub use conversation::{Conversation, ConversationFilter, ConversationLine, Field
 pub use curve::Curve;
 pub use discovery::{AddressBook, Dials, KnownAddress};
 pub use failure::{FailureKind, FailureMark, RunFailure};
-pub use host_status::{HostReport, HostStatus, Undoable};
+pub use host_status::{Directions, HostReport, HostStatus, Undoable};
 pub(crate) use ids::{replace_ids, with_short_ids};
 pub use known::Known;
 pub use link::{BrokenLink, Link, LinkEnd};

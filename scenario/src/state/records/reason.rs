@@ -27,6 +27,7 @@ static KNOWN: LazyLock<Vec<(String, Reason)>> = LazyLock::new(|| {
         (Reason::STOPPED.to_owned(), Reason::Stopped),
         (Reason::SHUT_DOWN.to_owned(), Reason::Stopped),
         (DialError::Refused.to_string(), Reason::NoAnswer),
+        (DialError::OverQuic(Box::new(DialError::Refused)).to_string(), Reason::NoAnswer),
         (DisconnectReason::Goodbye(GoodbyeReason::Reputation).to_string(), Reason::Rejected),
         (DisconnectReason::Goodbye(GoodbyeReason::Banned).to_string(), Reason::Banned),
     ];

@@ -1,0 +1,144 @@
+//! How a node gets a peer: what to start, where, and with which command.
+
+use crate::canvas::layout;
+use crate::canvas::line_writer::{width, wrap};
+use crate::keys::{Action, Requires};
+use crate::state::{Condition, RenderContext};
+use crate::widgets::list::rows;
+use ratatui::layout::Rect;
+use rumormill_scenario::state::model::Node;
+use rumormill_scenario::values::shell;
+use std::net::{Ipv4Addr, SocketAddr};
+
+const INDENT: usize = 3;
+/// Columns between a text and what to type.
+const GAP: usize = 2;
+
+struct Advice {
+    text: String,
+    /// What the user has to type; empty if there is nothing to do.
+    typed: String,
+}
+
+impl Advice {
+    fn new(text: &str, typed: &str) -> Self {
+        Self { text: text.to_owned(), typed: typed.to_owned() }
+    }
+}
+
+/// Says how to get a first peer, below room for the `listed` rows. Returns the area for these.
+pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, node: &Node, listed: usize) -> Rect {
+    let lines = fit(advice(ctx, node), area);
+    // The first peer that is missing matters more than the advice, and the advice more than the others.
+    let room = area.height.saturating_sub(rows(lines.len(), 0)).max(1);
+    let (list, rest) = layout::top(area, rows(listed, 0).min(room));
+
+    let rest = layout::top(rest, rest.height.saturating_sub(rows(lines.len(), 0)).div_ceil(2)).1;
+    draw_lines(ctx, rest, &lines);
+    list
+}
+
+/// Shows the command for further friends, if the `listed` rows and their header leave room for it.
+pub(super) fn draw_invitation(ctx: &mut RenderContext<'_>, area: Rect, listed: usize) {
+    let lines = fit(invitation(ctx).into_iter().collect(), area);
+    if listed + lines.len() < area.height.into() {
+        draw_lines(ctx, layout::bottom(area, rows(lines.len(), 0)).1, &lines);
+    }
+}
+
+/// Aligns the commands. One that is too long gets rows of its own, because it is useless without its end.
+fn fit(advice: Vec<Advice>, area: Rect) -> Vec<Advice> {
+    let columns = usize::from(area.width).saturating_sub(INDENT);
+    let texts = advice.iter().map(|advice| width(&advice.text) + GAP).max().unwrap_or(0);
+
+    let mut lines = Vec::new();
+    for Advice { text, typed } in advice {
+        if typed.is_empty() || texts + width(&typed) <= columns {
+            lines.push(Advice { text: format!("{text:texts$}"), typed });
+        } else {
+            lines.push(Advice::new(&text, ""));
+            lines.extend(wrap(&typed, columns).into_iter().map(|part| Advice::new("", part)));
+        }
+    }
+    lines
+}
+
+fn draw_lines(ctx: &mut RenderContext<'_>, area: Rect, lines: &[Advice]) {
+    let theme = ctx.theme;
+    for (row, Advice { text, typed }) in lines.iter().enumerate() {
+        ctx.line(layout::row(area, row)).skip(INDENT).put(text, theme.text).put(typed, theme.accent.bold());
+    }
+}
+
+fn advice(ctx: &RenderContext<'_>, node: &Node) -> Vec<Advice> {
+    if let Some(fact) = obstacle(ctx, node) {
+        return vec![Advice::new(fact, "")];
+    }
+
+    let mut advice = Vec::new();
+    if let Some(missing) = missing_node(ctx, node) {
+        advice.push(start_missing(ctx, missing));
+    } else if let Ok(own) = node.address.parse::<SocketAddr>() {
+        let ip = if own.ip().is_unspecified() { Ipv4Addr::LOCALHOST.into() } else { own.ip() };
+        advice.push(Advice::new("Start a peer in another terminal:", &dial_command(ctx, SocketAddr::new(ip, own.port()))));
+        if own.ip().is_loopback() {
+            advice.push(Advice::new("For friends on other machines:", "restart with --listen 0.0.0.0"));
+        }
+    }
+    advice.extend(invitation(ctx));
+    advice
+        .extend(ctx.key_label(Action::Connect).map(|key| Advice::new("Or connect to a running node:", &format!("press {key}"))));
+    advice
+}
+
+/// Why starting another node wouldn't help.
+fn obstacle(ctx: &RenderContext<'_>, node: &Node) -> Option<&'static str> {
+    if matches!(ctx.condition(node), Condition::Connecting | Condition::NoAnswer | Condition::Unreachable) {
+        Some("The node hasn't answered.")
+    } else if !node.is_running() {
+        Some("The node is not running.")
+    } else if ctx.snapshot.is_offline() {
+        Some("You are offline.")
+    } else if !Requires::SingleNode.is_met(ctx.snapshot) || !ctx.snapshot.is_single() || node.adversary.is_some() {
+        Some("No peer is connected.")
+    } else if !node.bans.is_empty() || node.absent_peers.iter().any(|peer| peer.has_banned_node()) {
+        Some("The nodes reconnect when the ban ends.")
+    } else {
+        None
+    }
+}
+
+/// A node that the user has named, and that doesn't answer. The other addresses are only those of earlier peers.
+fn missing_node(ctx: &RenderContext<'_>, node: &Node) -> Option<SocketAddr> {
+    let silent = node.absent_peers.iter().filter(|peer| peer.is_not_answering());
+    let mut addresses = silent.filter_map(|peer| peer.address.parse::<SocketAddr>().ok());
+    addresses.find(|address| ctx.ui.host_status.directions.dialed_ports.contains(&address.port()))
+}
+
+fn start_missing(ctx: &RenderContext<'_>, address: SocketAddr) -> Advice {
+    let ip = address.ip();
+    let port = address.port();
+    if ip.is_loopback() {
+        let listen = if ip == Ipv4Addr::LOCALHOST { String::new() } else { format!(" --listen {ip}") };
+        return Advice::new(&format!("Start :{port} in another terminal:"), &command(ctx, &format!("{port}{listen}")));
+    }
+
+    let any = if ip.is_ipv4() { "0.0.0.0" } else { "::" };
+    Advice::new(&format!("Start it on {ip} with:"), &command(ctx, &format!("{port} --listen {any}")))
+}
+
+fn invitation(ctx: &RenderContext<'_>) -> Option<Advice> {
+    let address = ctx.ui.host_status.directions.address?;
+    Some(Advice::new("A friend on your network types:", &dial_command(ctx, address)))
+}
+
+/// Starts a node that dials this one.
+fn dial_command(ctx: &RenderContext<'_>, own: SocketAddr) -> String {
+    let port = own.port().checked_add(1).unwrap_or(u16::MAX - 1);
+    command(ctx, &format!("{port} {}", shell::quote(&own.to_string())))
+}
+
+fn command(ctx: &RenderContext<'_>, arguments: &str) -> String {
+    let options = shell::join(&ctx.ui.host_status.directions.options);
+    format!("{} node {arguments} {options}", shell::program()).trim_end().to_owned()
+}
