@@ -158,7 +158,7 @@ pub(crate) fn input(ctx: &mut RenderContext<'_>, area: Rect, prompt: &str, line:
 }
 
 /// The first of these that there is: a message to the user, the progress of their latest action, a problem that needs attention, an explanation of the selection, the
-/// active faults, and a problem that resolves by itself. `view` is `None` while all problems are listed.
+/// active faults, a problem that resolves by itself, and something to try. `view` is `None` while all problems are listed.
 pub(crate) fn messages(
     ctx: &mut RenderContext<'_>,
     area: Rect,
@@ -187,8 +187,26 @@ pub(crate) fn messages(
         _ if !snapshot.faults.is_empty() => faults::short(ctx, area),
         (Some((problem, ViewId::Node)), ..) if is_on_page(problem) => {}
         (Some((problem, view)), ..) => problems::draw_line(ctx, area, problem, view),
+        _ if view == Some(ViewId::Node)
+            && let Some(suggestion) = suggestion(ctx) =>
+        {
+            ctx.placeholder(area, &suggestion)
+        }
         _ => {}
     }
+}
+
+/// What the user of a single node can try first. Until it has a peer, the page says how to get one.
+fn suggestion(ctx: &RenderContext<'_>) -> Option<String> {
+    if !ctx.snapshot.is_own_node() || ctx.ui.play.has_acted || ctx.is_covered || ctx.ui.selected_node()?.peers.is_empty() {
+        return None;
+    }
+
+    let mut steps = vec![(Action::Publish, "to spread a rumor"), (Action::Traffic, "for payments"), (Action::Menu, "for more")];
+    steps.retain(|(action, _)| *action != Action::Traffic || !ctx.snapshot.sends_sample_payments);
+    let steps: Vec<String> =
+        steps.iter().filter_map(|(action, what)| Some(format!("{} {what}", ctx.key_label(*action)?))).collect();
+    (!steps.is_empty()).then(|| format!("Try {}", steps.join(", ")))
 }
 
 /// Replaces the page until there is a node.

@@ -165,10 +165,11 @@ pub(crate) fn clock(ctx: &RenderContext<'_>, frozen: bool, age: Option<Duration>
     parts
 }
 
-/// The tabs of the views, and the number of active faults. On narrow screens only the current tab has a name.
+/// The tabs of the views, and the number of active faults. On narrow screens only the current tab has a name. A view that this
+/// run lacks keeps a faint tab, so that the digits have no gaps.
 pub(crate) fn tabs(ctx: &mut RenderContext<'_>, area: Rect, current: ViewId) {
     let theme = ctx.theme;
-    let views: Vec<ViewId> = ViewId::ALL.iter().copied().filter(|view| view.applies_to(ctx.snapshot)).collect();
+    let views = ViewId::ALL;
     let stage = ctx.key_label(Action::Stage).map(|key| format!(" {key} Stage "));
     // Whether all names fit, with this many columns around each.
     let others = 2 + stage.as_deref().map_or(0, width);
@@ -187,10 +188,11 @@ pub(crate) fn tabs(ctx: &mut RenderContext<'_>, area: Rect, current: ViewId) {
     hits.extend(stage.map(|text| (writer.area_of(|writer| writer.put(&text, theme.accent)), Hit::Action(Action::Stage))));
     for view in views.iter().copied() {
         let (digit, name) = (view.digit(), view.title(snapshot));
+        let style = if view.applies_to(snapshot) { theme.label } else { theme.border };
         let (text, style) = match view == current {
             true => (format!("{open}{digit} {name}{close}"), theme.tab),
-            false if has_names => (format!(" {digit} {name}{padding}"), theme.label),
-            false => (format!(" {digit} "), theme.label),
+            false if has_names => (format!(" {digit} {name}{padding}"), style),
+            false => (format!(" {digit} "), style),
         };
         hits.push((writer.area_of(|writer| writer.put(&text, style)), Hit::Tab(view)));
         writer.skip(gap);

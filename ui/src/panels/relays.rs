@@ -2,7 +2,6 @@
 
 use super::{feed, rumors};
 use crate::canvas::layout::{self, Size};
-use crate::keys::Requires;
 use crate::state::deeds::is_same;
 use crate::state::{Hit, RelayKey, RenderContext, UiState, relay_key};
 use crate::widgets::frame::filter_note;
@@ -186,11 +185,9 @@ impl Relays {
         ]);
         let inside = ctx.frame(area, "Relayed messages", &note);
         if matching.is_empty() {
-            let can_pay = Requires::Traffic.is_met(snapshot) && ctx.ui.selected_node().is_some_and(|node| !node.peers.is_empty());
             let is_filtered = !self.filter.is_empty() || self.kind.is_some();
             let none = match ctx.ui.selected_node().filter(|_| ctx.ui.here().one_node) {
                 Some(node) if node.state == NodeState::Syncing => "none yet: the blocks of a download are not listed",
-                _ if can_pay => "none yet; T starts automatic payments to the peers",
                 _ => "none yet",
             };
             return ctx.placeholder(inside, if is_filtered { "no match; Esc clears the filter" } else { none });

@@ -121,6 +121,8 @@ pub(crate) struct Play {
     pub impairments: Impairments,
     /// The user has changed the run since the last answer, so the screen is out of date.
     awaits_answer: bool,
+    /// The user has done more than connect, and needs no suggestion.
+    pub has_acted: bool,
 }
 
 /// Identifies a message from snapshot to snapshot: by its id, or else by its path and note.
@@ -254,6 +256,7 @@ impl UiState {
         if command.changes_network() {
             self.play.retarget.prepare(&self.snapshot);
             self.play.awaits_answer = true;
+            self.play.has_acted |= !matches!(command, HostCommand::Connect { .. });
         }
     }
 

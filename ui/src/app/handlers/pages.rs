@@ -16,6 +16,7 @@ use crate::views::help::Help;
 use crate::views::links::Links;
 use crate::views::page::Page;
 use crate::widgets::list::row_step;
+use rumormill_scenario::values::shell;
 use std::collections::BTreeMap;
 
 pub(crate) struct Pages {
@@ -142,7 +143,11 @@ impl Pages {
     pub(crate) fn open(&mut self, screen: Screen, ui: &mut UiState) -> Outcome {
         let view = screen.view();
         if view != ui.view() && !view.applies_to(&ui.snapshot) {
-            return Outcome::Rejected(format!("the {} view is only for a cluster", view.name()));
+            return Outcome::Rejected(format!(
+                "the {} view is only for a cluster: try `{} cluster`",
+                view.name(),
+                shell::program()
+            ));
         }
 
         if ui.location.open(screen) {

@@ -16,7 +16,7 @@ fn first_page_shows_a_node_and_nothing_of_a_cluster() {
         {
             assert!(page.contains(part), "{part}:\n{page}");
         }
-        for part in ["1 node", "Cluster", "Faults", "1.0x"] {
+        for part in ["1 node", "1.0x"] {
             assert!(!page.contains(part), "{part}:\n{page}");
         }
     }

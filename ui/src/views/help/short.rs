@@ -1,4 +1,4 @@
-//! The keys that work in the current view, on one screen.
+//! The keys that work in the current view and that its menu doesn't teach, on one screen.
 
 use crate::canvas::layout;
 use crate::canvas::line_writer::width;
@@ -32,8 +32,10 @@ fn entries(ctx: &RenderContext<'_>, view: ViewId, can_filter: bool) -> Vec<Entry
     let has_its_key = |binding: &KeyBinding| {
         binding.keys.first().and_then(|key| ctx.keys.lookup(*key, mode, ctx.snapshot)) == Some(binding.action)
     };
+    let has_menu = ctx.keys.bindings().iter().any(|binding| binding.action == Action::Menu && has_its_key(binding));
     let works = |binding: &&KeyBinding| match binding.action {
         _ if !binding.is_enabled(mode, ctx.snapshot) || !has_its_key(binding) => false,
+        _ if has_menu && binding.menu.is_some() => false,
         Action::Filter => can_filter,
         Action::Columns if view == ViewId::Messages => ctx.ui.shows_diagram(),
         Action::NextPanel | Action::PreviousPanel | Action::Enlarge => view.panels() > 1,
