@@ -361,7 +361,7 @@ def record_demo(painter):
 
     terminal.run(WARM_UP_SECONDS)
     film(1)
-    terminal.press("M")
+    terminal.press("Mhello, everyone\r")
     film(3.5)
 
     terminal.press("jjjf")
