@@ -34,6 +34,9 @@ jobs:
     timeout-minutes: 120
     steps:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+        with:
+          # tests/system/older_relay.sh builds an earlier release.
+          fetch-depth: 0
       - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --no-self-update
       # Ubuntu's AppArmor restricts them, but Chromium's sandbox, .ci/like-macos and tests/system/readme.sh need them.
       - name: Allow unprivileged user namespaces

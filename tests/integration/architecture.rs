@@ -167,7 +167,7 @@ fn state_of_a_run_has_layers_without_cycles() {
 }
 
 /// The modules of the state machine. Each uses the internals of those before it only.
-const PROTO: [&str; 32] = [
+const PROTO: [&str; 33] = [
     "limits",
     "block_details",
     "time",
@@ -180,6 +180,7 @@ const PROTO: [&str; 32] = [
     "timers",
     "counters",
     "io",
+    "rumor",
     "block_requests",
     "barrier",
     "config",

@@ -2,7 +2,7 @@
 
 #![cfg(unix)]
 
-use crate::common::background::result_when;
+use crate::common::background::{output_of, result_when, start_in};
 use crate::common::terminal::{PROGRAM, Terminal};
 use crate::common::{TIMEOUT, TestNodes};
 use portable_pty::CommandBuilder;
@@ -79,7 +79,7 @@ fn session_with_every_view_and_faults() {
         terminal.expect(&key.to_string(), &format!("[{key} {name}]"));
     }
     // A terminal sends Alt and a key as Esc and the key, so each Esc needs an answer before the next key.
-    terminal.expect("?", "kill the node");
+    terminal.expect("?", "menu of actions");
     terminal.expect("?", "Here, in Cluster");
     terminal.press("/suspend");
     let is_found = |screen: &str| screen.contains("`fg` resumes it") && !screen.contains("Here, in Cluster");
@@ -427,4 +427,24 @@ fn saved_preset_has_the_payment_and_the_speed() {
     terminal.expect(":save\r", "saved as");
     let saved = std::fs::read_to_string(directory.path().join("hello-manual.toml")).unwrap();
     assert!(saved.contains("speed = 5") && saved.matches("pay = ").count() == 1, "{saved}");
+}
+
+#[test]
+fn public_node_goes_offline_for_a_while_but_does_not_misbehave() {
+    let mut terminal = Terminal::run(&["node", "0", "--ephemeral", "--no-mine", "--profile", "public", "--network", "club"]);
+    terminal.expect("", "--network club");
+    terminal.expect(":misbehave spam\r", "only for lab chains");
+    terminal.expect("p1\r", "You went back online");
+}
+
+#[test]
+fn rumors_from_watch_and_rpc_arrive_as_typed() {
+    let home = tempfile::tempdir().unwrap();
+    let _node = start_in(home.path(), "node 0 --no-mine --data-dir ann");
+    result_when(home.path(), "chain_tip --node ann", |_| true);
+    output_of(home.path(), "rpc net_publish protocol=rumor kind=text data=hello --node ann");
+
+    let mut terminal = Terminal::run(&["watch", home.path().join("ann").to_str().unwrap()]);
+    terminal.expect("", "you \"hello\"");
+    terminal.expect("M0x41 is no letter\r", "you \"0x41 is no letter\"");
 }

@@ -163,6 +163,11 @@ impl Run {
     }
 
     pub fn disconnect(&mut self, millis: u64, node: u32, peer: u32, connection: u64) {
+        self.close(millis, node, peer, connection, DisconnectReason::ClosedByPeer);
+    }
+
+    #[doc(hidden)]
+    pub fn close(&mut self, millis: u64, node: u32, peer: u32, connection: u64, reason: DisconnectReason) {
         self.event(
             millis,
             node,
@@ -170,7 +175,7 @@ impl Run {
                 connection: ConnectionId(connection),
                 peer: id(peer),
                 address: "127.0.0.1:8080".parse().unwrap(),
-                reason: DisconnectReason::ClosedByPeer,
+                reason,
                 query: false,
                 traffic: PeerTraffic::default(),
             },

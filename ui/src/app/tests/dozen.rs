@@ -151,8 +151,9 @@ fn short_help_fits_a_small_screen_and_has_only_keys_that_work() {
             press(&mut app, &format!("{}?", view.digit()));
             let page = screen(&mut app, (80, 24));
 
-            let can_kill = snapshot.controls.faults && snapshot.recording.is_none() && view.digit() <= '3';
-            assert_eq!(page.contains("kill the node"), can_kill, "{page}");
+            let has_menu = snapshot.controls.peers && snapshot.recording.is_none() && "1237".contains(app.ui.view().digit());
+            assert_eq!(page.contains("menu of actions"), has_menu, "{page}");
+            assert!(!page.contains("kill the node"), "the menu teaches it:\n{page}");
             let help: String = page.lines().skip_while(|line| !line.contains("Help")).collect();
             assert!(help.contains("q quit") && !help.contains(" more"), "{page}");
 

@@ -89,6 +89,7 @@ mod location;
 mod logs;
 mod menu;
 mod network;
+mod own_node;
 mod paths;
 mod payments;
 mod peers;

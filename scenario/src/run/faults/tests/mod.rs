@@ -5,6 +5,7 @@ use crate::state::model::FaultKind;
 use crate::values::LinkChange;
 use rumormill_node::proto::Command;
 
+mod own;
 mod random;
 mod undo;
 

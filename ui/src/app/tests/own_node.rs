@@ -1,0 +1,105 @@
+//! What the dashboard of `rumormill node` tells its user to do, and what it says about their bans.
+
+use super::dozen::{node_with_peers, screen, showing};
+use super::*;
+use rumormill_node::proto::{DialError, DisconnectReason, Event};
+use rumormill_node::wire::GoodbyeReason;
+use rumormill_scenario::state::model::{Direction, Directions, HostReport};
+use rumormill_scenario::testing::run::{Run, id};
+
+const SMALL: (u16, u16) = (80, 24);
+
+fn own_node(peers: u32) -> Run {
+    let mut run = node_with_peers(peers);
+    run.run_state.base.controls = Abilities { faults: true, peers: true, traffic: true, ..Abilities::default() };
+    run
+}
+
+#[track_caller]
+fn assert_shows(app: &mut App, parts: &[&str]) {
+    let page = screen(app, SMALL);
+    for part in parts {
+        assert!(page.contains(part), "no {part:?} in\n{page}");
+    }
+}
+
+#[track_caller]
+fn assert_lacks(app: &mut App, part: &str) {
+    let page = screen(app, SMALL);
+    assert!(!page.contains(part), "{part:?} in\n{page}");
+}
+
+#[test]
+fn missing_node_is_the_one_that_the_user_has_named() {
+    let cases = [
+        ("127.0.0.1:9090", "rumormill node 9090 --network club\n"),
+        ("[::1]:9090", "rumormill node 9090 --listen ::1 --network club\n"),
+        ("192.168.100.200:9090", "rumormill node 9090 --listen 0.0.0.0 --network club\n"),
+    ];
+    for (given, command) in cases {
+        let mut run = own_node(0);
+        let options = vec!["--network".to_owned(), "club".to_owned()];
+        run.run_state.report(HostReport::Directions(Directions { address: None, options, dialed_ports: vec![9090] }));
+        for address in [given, "127.0.0.1:7000"] {
+            let address = address.parse().unwrap();
+            run.event(100, 0, Event::DialFailed { address, reason: DialError::Refused, retry_in: Duration::ZERO });
+        }
+        assert_shows(&mut showing(run.run_snapshot(1_000)), &[command]);
+    }
+}
+
+#[test]
+fn command_for_a_friend_gives_way_only_to_peers() {
+    for (peers, is_shown) in [(0, true), (3, true), (4, false)] {
+        let mut run = own_node(peers);
+        run.run_state.report(HostReport::Directions(Directions { address: "[fd00::1]:8080".parse().ok(), ..Default::default() }));
+
+        let page = screen(&mut showing(run.run_snapshot(1_000)), SMALL);
+        assert_eq!(page.contains("rumormill node 8081 '[fd00::1]:8080'"), is_shown, "{page}");
+    }
+}
+
+#[test]
+fn suggestion_stays_until_the_user_does_something() {
+    let mut app = showing(own_node(1).run_snapshot(1_000));
+    press(&mut app, "32:connect 8080\n");
+    assert_shows(&mut app, &["Try M to spread a rumor, T for payments", "1 Cluster", "7 Faults"]);
+
+    press(&mut app, "T");
+    assert_lacks(&mut app, "Try ");
+}
+
+#[test]
+fn menu_has_the_faults_and_the_help_leaves_them_out() {
+    let mut run = own_node(1);
+    let mut app = showing(run.run_snapshot(1_000));
+    press(&mut app, "7f");
+    assert_shows(&mut app, &["Spread a rumor", "Go offline", "Slow your links", "Spam your peers", "Forge payments"]);
+    assert_lacks(&mut app, "Kill");
+
+    run.run_state.report(HostReport::NoMisbehavior);
+    show(&mut app, run.run_snapshot(2_000));
+    assert_lacks(&mut app, "Misbehave");
+
+    press(&mut app, "f?");
+    assert_shows(&mut app, &["menu of actions"]);
+    assert_lacks(&mut app, "offline");
+}
+
+#[test]
+fn drops_and_bans_are_one_event_and_the_return_is_another() {
+    let mut run = own_node(2);
+    run.close(10_000, 0, 1, 1, DisconnectReason::Goodbye(GoodbyeReason::Reputation));
+    assert_eq!(run.run_snapshot(10_100).pasts[0].events[0].event.text, ":8001 dropped you for your reputation");
+
+    run.connect_end(10_200, 0, id(1), 3, Direction::Inbound);
+    run.close(14_000, 0, 1, 3, DisconnectReason::Goodbye(GoodbyeReason::Banned));
+    run.close(15_000, 0, 2, 2, DisconnectReason::Goodbye(GoodbyeReason::Banned));
+    assert_shows(&mut showing(run.run_snapshot(16_000)), &["The nodes reconnect when the ban ends"]);
+
+    run.connect_end(25_000, 0, id(1), 4, Direction::Inbound);
+    run.connect_end(26_000, 0, id(2), 5, Direction::Inbound);
+    let snapshot = run.run_snapshot(27_000);
+    let events: Vec<&str> = snapshot.pasts[0].events.iter().map(|group| group.event.text.as_str()).collect();
+    assert_eq!(events, ["You are back with :8001 and :8002", ":8001 and :8002 banned you", ":8001 and :8002 joined", "started"]);
+}
