@@ -37,7 +37,7 @@ fn own_payments(exam: &Examination<'_>, Subject { index, real, .. }: Subject<'_>
 /// "You lost 150.00 in rewards: a chain with more work replaced 3 of your blocks"
 fn loss_is_exact(exam: &mut Examination<'_>, subject: Subject<'_>, event: &RecentEvent) {
     let words: Vec<&str> = event.text.split(' ').collect();
-    let ["You", "lost", amount, "in", "rewards:", .., blocks, "of", "your", "blocks"] = words[..] else { return };
+    let ["You", "lost", amount, "in", "rewards:" | "rewards", .., blocks, "of", "your", "blocks"] = words[..] else { return };
 
     let lost = exam.truth.tape(subject.index).diary.lost_rewards.iter();
     let real: Vec<u64> = lost.filter(|(at, _)| (event.since..=event.time).contains(at)).map(|(_, reward)| *reward).collect();

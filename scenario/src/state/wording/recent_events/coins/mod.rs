@@ -75,7 +75,8 @@ impl Setback {
         let Loss { blocks, amount, is_lower_bound, has_more_work } = self.total;
         let at_least = if is_lower_bound { "at least " } else { "" };
         let winner = if has_more_work { "a chain with more work" } else { "the chain that your protocol chose" };
-        let text = format!("You lost {at_least}{} in rewards: {winner} replaced {blocks} of your blocks", coins(amount));
+        let in_all = if self.steps.len() > 1 { " in all" } else { "" };
+        let text = format!("You lost {at_least}{} in rewards{in_all}: {winner} replaced {blocks} of your blocks", coins(amount));
 
         let mut event = own_event(setting, self.steps.first()?.at.0, self.steps.last()?.at.0, &text);
         event.severity = Some(Severity::Warning);

@@ -80,7 +80,7 @@ fn steps_of_a_reorg_are_added_up() {
     lose(&mut run, 1_000, 5, 2);
     lose(&mut run, 30_999, 9, 1);
     lose(&mut run, 60_999, 20, 1);
-    assert_eq!(texts(&mut run, 61_000), [LOST_ONE, LOST_THREE]);
+    assert_eq!(texts(&mut run, 61_000), [LOST_ONE, &LOST_THREE.replace(":", " in all:")]);
 }
 
 #[test]
