@@ -6,6 +6,10 @@ use crate::keys::Action;
 use crate::state::UiState;
 use rumormill_scenario::limits::DEFAULT_MISCONDUCT;
 use rumormill_scenario::state::model::{FaultKind, HostCommand, Misconduct};
+use std::time::Duration;
+
+/// Enough for a single node to be banned even if its reputation is good, and only one side can dial.
+const UNTIL_BANNED: Duration = Duration::from_secs(60);
 
 const fn misconduct_of(action: Action) -> Option<Misconduct> {
     match action {
@@ -45,7 +49,8 @@ pub(crate) fn outcome(action: Action, ui: &UiState) -> Outcome {
     let HostCommand::Misbehave { node, how, .. } = command else { return Outcome::Send(command) };
 
     if ui.snapshot.is_own_node() {
-        let help = "It stops once you are banned: for 10 s, then 1 min, then 10 min";
+        let help = "It ends soon after a ban. Bans grow from 10 s to 1 min to 10 min";
+        let command = HostCommand::Misbehave { node, how, duration: UNTIL_BANNED };
         return Outcome::Prompt(PopUp::for_own_node(&format!("Start {}", how.activity()), help, command));
     }
 

@@ -21,7 +21,9 @@ pub(super) fn absence<'a>(ctx: &RenderContext<'_>, node: &'a Node, row: PeerRow<
     }
     let PeerRow::Absent(peer) = row else { return (String::new(), None) };
     match &peer.absence {
-        _ if peer.has_banned_node() && ctx.snapshot.is_single() => ("banned you".to_owned(), None),
+        _ if peer.has_banned_node() && ctx.snapshot.is_single() => {
+            (format!("banned you, gone for {}", format::duration(now.saturating_sub(peer.since))), None)
+        }
         Absence::Dialing => ("dialing".to_owned(), None),
         Absence::Refused(reason) => ("not reached".to_owned(), Some(reason)),
         Absence::Left(reason) => {

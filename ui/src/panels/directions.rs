@@ -6,13 +6,16 @@ use crate::keys::{Action, Requires};
 use crate::state::{Condition, RenderContext};
 use crate::widgets::list::rows;
 use ratatui::layout::Rect;
-use rumormill_scenario::state::model::Node;
+use rumormill_scenario::state::model::{AbsentPeer, Node};
 use rumormill_scenario::values::shell;
 use std::net::{Ipv4Addr, SocketAddr};
+use std::time::Duration;
 
 const INDENT: usize = 3;
 /// Columns between a text and what to type.
 const GAP: usize = 2;
+/// How long to wait for a peer that has gone offline or was dropped, before suggesting another.
+const PATIENCE: Duration = Duration::from_secs(60);
 
 struct Advice {
     text: String,
@@ -102,10 +105,17 @@ fn obstacle(ctx: &RenderContext<'_>, node: &Node) -> Option<&'static str> {
     } else if !Requires::SingleNode.is_met(ctx.snapshot) || !ctx.snapshot.is_single() || node.adversary.is_some() {
         Some("No peer is connected.")
     } else if !node.bans.is_empty() || node.absent_peers.iter().any(|peer| peer.has_banned_node()) {
-        Some("The nodes reconnect when the ban ends.")
+        Some("The nodes reconnect a few seconds after the ban ends.")
+    } else if missing_node(ctx, node).is_none() && node.absent_peers.iter().any(|peer| may_return(ctx, peer)) {
+        Some("Waiting for your peers to return.")
     } else {
         None
     }
+}
+
+fn may_return(ctx: &RenderContext<'_>, peer: &AbsentPeer) -> bool {
+    let is_recent = ctx.snapshot.clock.elapsed.saturating_sub(peer.since) < PATIENCE;
+    is_recent && peer.last_seen.is_some() && !peer.is_not_answering()
 }
 
 /// A node that the user has named, and that doesn't answer. The other addresses are only those of earlier peers.

@@ -26,7 +26,9 @@ impl AbsentPeer {
     /// Whether no node seems to listen at its address.
     #[doc(hidden)]
     pub fn is_not_answering(&self) -> bool {
-        matches!(self.reason(), None | Some(Reason::NoAnswer | Reason::Stopped))
+        // A former peer keeps the reason for which it left, but only a failed dial gives it a next attempt.
+        let has_died = self.was_lost && self.next_attempt.is_some();
+        has_died || matches!(self.reason(), None | Some(Reason::NoAnswer | Reason::Stopped))
     }
 
     /// Whether it is on another machine and has never answered, as a node that listens only on loopback doesn't.

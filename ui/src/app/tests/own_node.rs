@@ -49,6 +49,21 @@ fn missing_node_is_the_one_that_the_user_has_named() {
 }
 
 #[test]
+fn peer_is_awaited_for_a_minute_unless_it_has_died() {
+    let mut run = own_node(1);
+    run.run_state.report(HostReport::Directions(Directions { dialed_ports: vec![8001], ..Directions::default() }));
+    run.close(1_000, 0, 1, 1, DisconnectReason::Goodbye(GoodbyeReason::Idle));
+    assert_shows(&mut showing(run.run_snapshot(60_999)), &["Waiting for your peers"]);
+    assert_lacks(&mut showing(run.run_snapshot(61_000)), "Waiting for your peers");
+
+    run.connect_end(62_000, 0, id(1), 2, Direction::Outbound);
+    run.disconnect(63_000, 0, 1, 2);
+    let address = "127.0.0.1:8001".parse().unwrap();
+    run.event(63_200, 0, Event::DialFailed { address, reason: DialError::Refused, retry_in: Duration::from_secs(1) });
+    assert_shows(&mut showing(run.run_snapshot(64_000)), &["rumormill node 8001\n"]);
+}
+
+#[test]
 fn command_for_a_friend_gives_way_only_to_peers() {
     for (peers, is_shown) in [(0, true), (3, true), (4, false)] {
         let mut run = own_node(peers);
@@ -95,7 +110,7 @@ fn drops_and_bans_are_one_event_and_the_return_is_another() {
     run.connect_end(10_200, 0, id(1), 3, Direction::Inbound);
     run.close(14_000, 0, 1, 3, DisconnectReason::Goodbye(GoodbyeReason::Banned));
     run.close(15_000, 0, 2, 2, DisconnectReason::Goodbye(GoodbyeReason::Banned));
-    assert_shows(&mut showing(run.run_snapshot(16_000)), &["The nodes reconnect when the ban ends"]);
+    assert_shows(&mut showing(run.run_snapshot(16_000)), &["The nodes reconnect a few seconds after the ban ends"]);
 
     run.connect_end(25_000, 0, id(1), 4, Direction::Inbound);
     run.connect_end(26_000, 0, id(2), 5, Direction::Inbound);

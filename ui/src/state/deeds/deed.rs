@@ -66,7 +66,7 @@ impl Deed {
                 }
 
                 let since = *ended_at.get_or_insert(snapshot.clock.elapsed);
-                let mut progress = own_fault::after(node, assessment);
+                let mut progress = own_fault::after(node, assessment)?;
                 progress.is_outcome |= snapshot.clock.elapsed >= since + SETTLING;
                 Some(progress)
             }

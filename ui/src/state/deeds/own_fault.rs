@@ -8,26 +8,23 @@ use rumormill_scenario::values::format;
 pub(super) fn during(node: &Node, fault: &FaultLine) -> Progress {
     let (tone, text) = match (fault.kind, bans(node)) {
         (FaultKind::Partition, _) => (Tone::Busy, "You are offline".to_owned()),
-        (FaultKind::Other, Some(bans)) => (Tone::Hostile, format!("You are {}, and {bans}", fault.text)),
+        // The time left would be taken for that of the ban.
+        (FaultKind::Other, Some(bans)) => return Progress::ongoing(Tone::Hostile, format!("You are {}, and {bans}", fault.text)),
         (FaultKind::Other, None) => (Tone::Hostile, format!("You are {}", fault.text)),
         _ => (Tone::Busy, format!("Your links are slow: {}", fault.text)),
     };
     Progress::ongoing(tone, text).during(Some(fault))
 }
 
-pub(super) fn after(node: &Node, assessment: &Assessment) -> Progress {
+/// `None` while the header and the problems say why the node isn't in sync, which may have nothing to do with the fault.
+pub(super) fn after(node: &Node, assessment: &Assessment) -> Option<Progress> {
     if let Some(bans) = bans(node) {
-        return Progress::ongoing(Tone::Busy, format!("{bans}. You can reconnect when that ends"));
-    }
-    if assessment.condition(node) != Condition::InSync {
-        return Progress::ongoing(Tone::Busy, "The fault is over, but you aren't back in sync yet".to_owned());
+        return Some(Progress::ongoing(Tone::Busy, format!("{bans}. You can reconnect once the ban is over")));
     }
 
     let peers = node.peers.iter().filter(|peer| peer.is_ready).count() as u64;
-    Progress::outcome(
-        Tone::Good,
-        format!("The fault is over, and you are in sync with {}", format::plural(peers, "peer", "peers")),
-    )
+    let text = format!("You are back in sync with {}", format::plural(peers, "peer", "peers"));
+    (assessment.condition(node) == Condition::InSync).then(|| Progress::outcome(Tone::Good, text))
 }
 
 fn bans(node: &Node) -> Option<String> {
