@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Installs the program from a git URL with the command of the README, and runs two nodes. To save time, the build isn't optimized, and
+# Installs the program from a git URL with the command in deploy.md, and runs two nodes. To save time, the build isn't optimized, and
 # reuses the dependencies in target/debug. It replaces the program there, so it can't run beside the other tests.
 # shellcheck source=common.sh
 source "$(dirname "${BASH_SOURCE[0]}")/common.sh"
@@ -24,7 +24,7 @@ git -C "$root" ls-files -z --cached --others --exclude-standard \
 git -C "$repository" add --all
 git -C "$repository" -c user.name=Test -c user.email=test@example.org -c commit.gpgsign=false commit --quiet --message Test
 
-read -r -a install < <(grep '^cargo install .* URL ' "$root/README.md") || fail "the README doesn't install from a URL"
+read -r -a install < <(grep '^cargo install .* URL ' "$root/docs/reference/deploy.md") || fail "deploy.md doesn't install from a URL"
 (cd "$work" && "${install[@]/#URL/file://$repository}" --quiet --root "$work/installed" --target-dir "$root/target" \
     --debug --config profile.dev.package.rumormill-node.opt-level=0) || fail "it can't be installed"
 
