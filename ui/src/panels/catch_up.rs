@@ -156,7 +156,7 @@ fn trouble(snapshot: &Snapshot, node: &Node) -> Option<String> {
     })
 }
 
-/// `Receiving 31 kB/s. Validation is waiting for block 863, requested from bob 2 s ago.`
+/// `Receiving 31 kB/s. Validation is waiting for block 863, requested 2 s ago from bob.`
 fn activity(snapshot: &Snapshot, node: &Node, details: &SyncDetails) -> String {
     let mut sentences = Vec::new();
     if !node.lacks_rates {
@@ -165,7 +165,7 @@ fn activity(snapshot: &Snapshot, node: &Node, details: &SyncDetails) -> String {
 
     if let Some(block) = &details.awaited {
         let when = ago(snapshot, block.requested_at);
-        sentences.push(format!("Validation is waiting for block {}, requested from {} {when}.", exact(block.height), block.from));
+        sentences.push(format!("Validation is waiting for block {}, requested {when} from {}.", exact(block.height), block.from));
     } else if let Some(name) = &node.sync.from {
         sentences.push(format!("It has asked {name} for headers, which come before the blocks."));
     }
