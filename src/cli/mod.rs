@@ -13,6 +13,7 @@ mod help;
 mod invocation;
 mod lesson;
 mod node;
+#[cfg(feature = "rpc")]
 mod node_list;
 mod oversized;
 mod playlist;
