@@ -32,7 +32,8 @@ done
 outside() { ip netns exec "$prefix-2" env XDG_DATA_HOME="$work/outside" "$@"; }
 with_token() { outside RUMORMILL_RPC_TOKEN=$token "$rumormill" "$@"; }
 
-start cluster.log ip netns exec "$prefix-1" env RUMORMILL_RPC_TOKEN=$token "$rumormill" cluster hello --headless --rpc-listen 0.0.0.0
+start cluster.log ip netns exec "$prefix-1" env RUMORMILL_RPC_TOKEN=$token "$rumormill" \
+    cluster hello --headless --duration 365days --set 'expect=[]' --rpc-listen 0.0.0.0
 until_ok with_token rpc chain_tip --node $server
 
 with_token wallet --plain >/dev/null || fail "no wallet can be created"
