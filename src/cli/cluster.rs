@@ -101,6 +101,9 @@ pub(super) struct ClusterArguments {
     /// Do not allow faults from the dashboard
     #[arg(long)]
     readonly: bool,
+    /// Print only a demo's notes, the dashboard's events and a summary, instead of showing the dashboard
+    #[arg(long, conflicts_with_all = ["json", "log_time", "seeds", "shrink"])]
+    brief: bool,
     #[command(flatten)]
     reports: ReportArguments,
     #[command(flatten)]
@@ -114,7 +117,7 @@ Examples:
   rumormill cluster hello --headless --duration 30s";
 
 /// The arguments that `-h` shows, so that it fits on a screen of 80x24.
-const SHORT_HELP: [(&str, &str); 7] = [
+const SHORT_HELP: [(&str, &str); 8] = [
     ("preset", "A name from `rumormill preset list`, or a file [default: ring-8]"),
     ("data_dir", "Keep the cluster here, and resume it from here"),
     ("engine", "Run in a simulation, or on sockets"),
@@ -122,10 +125,13 @@ const SHORT_HELP: [(&str, &str); 7] = [
     ("seed", "Random seed for keys, links and traffic"),
     ("duration", "Stop after this long, and check the expectations"),
     ("record", "Record the run, for `rumormill replay`"),
+    ("brief", "Print the main events instead of the dashboard"),
 ];
 
 const DETAILS: &str = "\
 More examples:
+  Read a demo as text:
+    rumormill cluster partition-heal --brief
   Run a cluster that you can stop and resume:
     rumormill cluster hello --data-dir lab --port 9000
   Run in virtual time, where P pauses and + speeds up:
@@ -184,7 +190,9 @@ pub(super) fn run(arguments: &ClusterArguments, protocols: ProtocolFactories, sh
 
     match arguments.mode() {
         Mode::Once => {
-            arguments.display.check()?;
+            if settings.session.has_dashboard() {
+                arguments.display.check()?;
+            }
             cluster::run(&settings, &preset, shutdown)
         }
         Mode::Seeds(seeds) => {
@@ -288,7 +296,8 @@ impl ClusterArguments {
     }
 
     fn session(&self) -> SessionPlan<'_> {
-        SessionPlan::new(&self.display, self.record.as_deref())
+        let plan = SessionPlan::new(&self.display, self.record.as_deref());
+        if self.brief { plan.brief() } else { plan }
     }
 
     fn shrink<'a>(&'a self, preset: &'a Preset, protocols: &'a Protocols) -> Shrink<'a> {
@@ -318,7 +327,7 @@ impl ClusterArguments {
     }
 
     fn wants_default_server(&self) -> bool {
-        let has_user = self.data_dir.is_some() || self.display.format().is_none() && self.seeds.is_none();
+        let has_user = self.data_dir.is_some() || self.session().has_dashboard() && self.seeds.is_none();
         cfg!(feature = "rpc") && has_user && !self.no_rpc && !self.readonly
     }
 

@@ -74,6 +74,10 @@ impl DisplayArguments {
         }
     }
 
+    pub(super) const fn asks_for_lines(&self) -> bool {
+        self.json || self.headless
+    }
+
     /// Reports mistakes in the user's configuration of the dashboard before anything starts.
     pub(crate) fn check(&self) -> Result<(), CliError> {
         if self.format().is_none() { self.dashboard_options().map(drop) } else { Ok(()) }

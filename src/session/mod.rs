@@ -13,6 +13,7 @@
 //! | Serve the commands of both until the shutdown | |
 //! | Stop the nodes before their outputs, so that the last events arrive | `Session::close` |
 
+mod brief;
 pub(crate) mod cluster;
 pub(crate) mod cluster_directory;
 pub(crate) mod display;
@@ -38,6 +39,7 @@ pub(crate) use plan::SessionPlan;
 pub(crate) use runtime::{start_runtime, thread_count};
 
 use crate::error::CliError;
+use crate::output::standard::Printer;
 use crate::output::write_stderr;
 use crate::shutdown::{Reason, Shutdown};
 use display::{HandOver, start_dashboard, wait_for_dashboard};
@@ -65,6 +67,8 @@ pub(crate) struct Outputs {
     lines: Option<Arc<EventQueue>>,
     /// The highest level of events in plain lines; `None` if all are printed.
     line_level: Option<LogLevel>,
+    /// For `--brief`, which folds a state of its own, at times that don't depend on the machine's load.
+    brief: Option<Arc<EventQueue>>,
     recording: Mutex<Option<Recording>>,
 }
 
@@ -77,7 +81,8 @@ impl Outputs {
             None => lines.sink(),
         });
         let recording = lock(&self.recording).as_ref().map(|recording| recording.recorder.sink());
-        state.into_iter().chain(lines).chain(recording).collect()
+        let brief = self.brief.as_ref().map(EventQueue::sink);
+        [state, lines, brief, recording].into_iter().flatten().collect()
     }
 
     /// Publishes a change of the run that no node's event reports.
@@ -94,6 +99,9 @@ impl Outputs {
             && !matches!(control, RunEvent::Captured(_))
         {
             lines.control(at, control.clone());
+        }
+        if let Some(brief) = &self.brief {
+            brief.control(at, control.clone());
         }
         self.state.iter().for_each(|state| state.control(at, control.clone()));
     }
@@ -115,8 +123,17 @@ impl Outputs {
         if let Some(Recording { recorder, .. }) = &*lock(&self.recording) {
             recorder.wait_for_room(cancelled);
         }
-        self.lines.iter().for_each(|lines| lines.wait_for_room(LINES_QUEUE_DIVISOR, cancelled));
+        if let Some(queue) = self.lines.as_ref().or(self.brief.as_ref()) {
+            queue.wait_for_room(LINES_QUEUE_DIVISOR, cancelled);
+        }
         self.state.iter().for_each(|state| state.wait_for_room(cancelled));
+    }
+
+    /// `--brief` leaves out whatever happens after this.
+    fn close_brief(&self) {
+        if let Some(brief) = &self.brief {
+            brief.close();
+        }
     }
 }
 
@@ -156,9 +173,10 @@ impl Session {
             state = Some(LiveRun::start(info.clone(), clock.clone(), plan.has_state_readers).map_err(CliError::thread)?);
         }
 
-        let lines = plan.format.is_some().then(|| clock.queue());
+        let lines = (plan.format.is_some() && !plan.is_brief).then(|| clock.queue());
+        let brief = plan.is_brief.then(|| clock.queue());
         let line_level = (plan.format == Some(Format::Plain)).then(|| plan.display.line_level());
-        let outputs = Outputs { clock, state, lines, line_level, recording: Mutex::new(recording) };
+        let outputs = Outputs { clock, state, lines, line_level, brief, recording: Mutex::new(recording) };
         Ok(Self { info, outputs: Arc::new(outputs), display: None })
     }
 
@@ -177,11 +195,12 @@ impl Session {
             let printing = Printing { lines, queue, clock, survives_lost_lines: plan.survives_lost_lines };
 
             let info = self.info.clone();
-            let thread = thread::Builder::new().name("lines".into()).spawn(move || {
-                printing.run(&info);
-                shutdown.trigger(Reason::OutputClosed);
-            });
-            self.display = Some(DisplayThread::Lines(thread.map_err(CliError::thread)?));
+            self.display = Some(start_printing(Box::new(move || printing.run(&info)), shutdown)?);
+        } else if let Some(queue) = self.outputs.brief.clone() {
+            let info = self.info.clone();
+            let clock = self.outputs.clock.clone();
+            let out = Printer::new(plan.backpressure);
+            self.display = Some(start_printing(Box::new(move || brief::print(&info, &queue, &clock, out)), shutdown)?);
         } else if let Some(state) = &self.outputs.state {
             let mut options = plan.display.dashboard_options()?;
             options.autoplay = plan.is_unattended;
@@ -200,6 +219,7 @@ impl Session {
         if let Some(lines) = lines {
             lines.close();
         }
+        self.outputs.close_brief();
         let last = state.as_ref().and_then(|state| state.close());
 
         // The recording comes first, because the reader of the lines may take any time.
@@ -214,4 +234,13 @@ impl Session {
         }
         last
     }
+}
+
+/// The run ends when `print` does, because its reader has left.
+fn start_printing(print: Box<dyn FnOnce() + Send>, shutdown: Shutdown) -> Result<DisplayThread, CliError> {
+    let thread = thread::Builder::new().name("lines".into()).spawn(move || {
+        print();
+        shutdown.trigger(Reason::OutputClosed);
+    });
+    thread.map(DisplayThread::Lines).map_err(CliError::thread)
 }

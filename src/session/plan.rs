@@ -13,6 +13,8 @@ pub(crate) struct SessionPlan<'a> {
     pub display: &'a DisplayArguments,
     /// The format of the printed lines; `None`: there is a dashboard.
     pub format: Option<Format>,
+    /// The plain lines are those of `--brief`, instead of the log.
+    pub is_brief: bool,
     pub backpressure: Backpressure,
     pub record: Option<&'a Path>,
     /// Something besides the dashboard reads the state of the run, such as an RPC server or a node's journal.
@@ -30,6 +32,7 @@ impl<'a> SessionPlan<'a> {
         Self {
             display,
             format: display.format(),
+            is_brief: false,
             backpressure: Backpressure::Drop,
             record,
             has_state_readers: false,
@@ -37,6 +40,19 @@ impl<'a> SessionPlan<'a> {
             is_unattended: false,
             switching: Switching::Unsupported,
         }
+    }
+
+    pub(crate) const fn brief(self) -> Self {
+        Self { format: Some(Format::Plain), is_brief: true, ..self }
+    }
+
+    /// Whether the log is printed only because there is no terminal for a dashboard.
+    pub(super) const fn falls_back_to_log(&self) -> bool {
+        !self.has_dashboard() && !self.is_brief && !self.display.asks_for_lines()
+    }
+
+    pub(super) fn prints_warnings(&self) -> bool {
+        !self.is_brief && self.display.prints_warnings()
     }
 
     pub(crate) const fn has_dashboard(&self) -> bool {
@@ -50,7 +66,7 @@ impl<'a> SessionPlan<'a> {
 
     /// Whether anybody can look at the state, now or in a replay.
     pub(super) const fn records_state(&self) -> bool {
-        self.has_state() || self.record.is_some()
+        self.has_state() || self.is_brief || self.record.is_some()
     }
 
     /// Whether anybody reads the counters of connections and messages. Plain log lines do not contain them.

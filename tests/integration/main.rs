@@ -2,6 +2,7 @@
 
 mod architecture;
 mod arguments;
+mod brief;
 mod cluster;
 mod cluster_commands;
 mod cluster_model;

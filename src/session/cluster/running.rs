@@ -55,6 +55,12 @@ impl RunningCluster {
             warn(&session, format!("the cluster's --port and --protocol aren't saved yet: {error}"));
         }
 
+        if plan.session.falls_back_to_log() {
+            write_stderr(format_args!(
+                "hint: without a terminal, this prints the whole log. Add --brief for just the main events"
+            ));
+        }
+
         let abilities = supported_controls(plan.preset.engine, settings.readonly);
         // The run may have ended already.
         let on_command = move |command: HostCommand| drop(sender.send(command.into()));
@@ -99,6 +105,9 @@ impl RunningCluster {
         if let Some(server) = &self.rpc {
             server.close();
         }
+
+        // The links that close as the nodes stop aren't news.
+        self.session.outputs.close_brief();
 
         stop_request::begin_saving();
         self.backend.stop();

@@ -40,12 +40,14 @@ pub(super) fn report(
     let has_failed = outcome.has_failed() || outcome.count(Verdict::Missed) > 0;
     if plan.is_free_play && !has_failed {
         report::print_for_people(&report.account(*length), plan.session.record);
+    } else if plan.session.is_brief {
+        report::print_for_people(&report.summary(*length), plan.session.record);
     } else {
         report::print(plan.session.format, &report, *length, plan.session.record);
     }
 
     // The warnings of a protocol may be the cause of a failure, far up in the log.
-    if has_failed || !plan.session.display.prints_warnings() {
+    if has_failed || !plan.session.prints_warnings() {
         settings.protocols.print_warnings();
     }
 
