@@ -156,29 +156,28 @@ class Painter:
 
 
 def record_node(painter):
-    """Alice with two peers that pay each other, and one that leaves."""
-    node = [PROGRAM, "node", "--ephemeral", "--no-rpc", "--tries", "500"]
-
+    """The three nodes of "Getting started", and their first payments."""
     def peer(port, name):
-        arguments = [str(port), "127.0.0.1:8080", "--name", name, "--traffic", "0.4", "--headless"]
-        return subprocess.Popen([*node, *arguments], stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+        command = [PROGRAM, "node", str(port), "127.0.0.1:8080", "--name", name, "--headless"]
+        return subprocess.Popen(command, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
 
-    terminal, peers = Terminal([*node, "8080", "--name", "alice"]), []
+    terminal, peers = Terminal([PROGRAM, "node", "8080", "--name", "alice"]), []
     try:
-        for port, name in [(8081, "bob"), (8082, "carol"), (8083, "dave")]:
+        for port, name in [(8081, "bob"), (8082, "carol")]:
             terminal.run(4)
             peers.append(peer(port, name))
         terminal.run(55)
-        peers[2].terminate()
-        terminal.run(4)
         terminal.press(":pay bob 12.50\r")
         terminal.wait_for("Pay 12.50 to bob")
         terminal.press("\r")
-        terminal.run(7)
+        terminal.run(12)
         painter.draw(terminal.screen).save("docs/guide/node.png", optimize=True)
+        terminal.press("9T")
+        terminal.run(12)
         terminal.press(":pay carol 3\r")
         terminal.wait_for("Pay 3.00 to carol")
-        terminal.press("\r9")
+        terminal.press("\r")
+        terminal.run(8)
         terminal.wait_for("sent by you")
         painter.draw(terminal.screen).save("docs/guide/payments.png", optimize=True)
     finally:
@@ -186,6 +185,34 @@ def record_node(painter):
         for process in peers:
             process.terminate()
             process.wait()
+
+
+def record_rumor(painter: Painter) -> None:
+    """The two nodes of the README, side by side. Each has spread a rumor."""
+    columns, rows = 80, 30
+    terminals = [Terminal([PROGRAM, "node", "8080"], columns, rows)]
+
+    def run(seconds: int) -> None:
+        for _ in range(seconds * 5):
+            for terminal in terminals:
+                terminal.run(0.2 / len(terminals))
+
+    try:
+        run(5)
+        terminals.append(Terminal([PROGRAM, "node", "8081", "127.0.0.1:8080"], columns, rows))
+        run(60)
+        for terminal, rumor in zip(terminals, ["is anyone out there?", "loud and clear"]):
+            terminal.press(f"M{rumor}\r")
+            run(4)
+
+        left, right = (painter.draw(terminal.screen) for terminal in terminals)
+        both = Image.new("RGB", (left.width + painter.width + right.width, left.height), FOREGROUND)
+        both.paste(left)
+        both.paste(right, (left.width + painter.width, 0))
+        both.save("docs/guide/rumor.png", optimize=True)
+    finally:
+        for terminal in terminals:
+            terminal.quit()
 
 
 def record_watch(painter):
@@ -273,7 +300,7 @@ def record_peers(painter):
 
 def record_messages(painter):
     """The two nodes of the README: the second one joins late, and shows how it got its blocks."""
-    node = [PROGRAM, "node", "--ephemeral", "--no-rpc"]
+    node = [PROGRAM, "node"]
     first = subprocess.Popen([*node, "8080", "--headless"], stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
     try:
         time.sleep(45)
@@ -295,7 +322,7 @@ def record_messages(painter):
 
 def record_menu(painter: Painter) -> None:
     """The default cluster, with the menu of a node on the entry that makes it spam."""
-    terminal = Terminal([PROGRAM, "cluster", "--no-rpc"])
+    terminal = Terminal([PROGRAM, "cluster"])
     terminal.run(30)
     terminal.press("jjjf")
     while not any("floods them" in line for line in terminal.screen.display):
@@ -333,9 +360,9 @@ def record_sequence(painter):
 
 
 def record_demo(painter):
-    """Somebody plays with the default cluster: a message, a spammer, a split, and a new node. Waits are sped up."""
+    """Somebody plays with the default cluster: a rumor, a spammer, a split, and a new node. Waits are sped up."""
     frames = []
-    terminal = Terminal([PROGRAM, "cluster", "--no-rpc"])
+    terminal = Terminal([PROGRAM, "cluster"])
 
     def film(seconds):
         start = time.monotonic()
@@ -388,7 +415,8 @@ def record_demo(painter):
     terminal.press("A")
     film(1.2)
     terminal.press("5")
-    film(8)
+    film_until("agree", speed=2)
+    film(1.6)
     terminal.quit()
     # One palette for all frames, so that unchanged cells are equal.
     cells = list(painter.cells.values())
@@ -407,11 +435,11 @@ def record_demo(painter):
 
 def main():
     subprocess.run(["cargo", "build", "--locked"], check=True)
-    with tempfile.TemporaryDirectory() as home:
-        # Neither the user's configuration nor their nodes take part.
-        os.environ.update(XDG_CONFIG_HOME=home, XDG_DATA_HOME=home, XDG_STATE_HOME=home, XDG_RUNTIME_DIR=home)
-        os.environ.pop("NO_COLOR", None)
-        for record in (record_demo, record_double_spend, record_node, record_peers, record_messages, record_menu, record_watch, record_sequence):
+    os.environ.pop("NO_COLOR", None)
+    for record in (record_demo, record_double_spend, record_rumor, record_node, record_peers, record_messages, record_menu, record_watch, record_sequence):
+        with tempfile.TemporaryDirectory() as home:
+            # Neither the user's configuration nor their nodes take part, nor those of another picture.
+            os.environ.update(XDG_CONFIG_HOME=home, XDG_DATA_HOME=home, XDG_STATE_HOME=home, XDG_RUNTIME_DIR=home)
             record(Painter())
 
 
