@@ -164,13 +164,13 @@ fn report_has_the_format_of_its_extension() {
         ("r.csv", "preset,title,seed,"),
         ("r.dot", "digraph \"Pair, seed 5\" {"),
     ] {
-        let (code, _, errors) = run(cluster(directory.path(), &["--report", name]));
+        let (code, _, errors) = run(cluster(directory.path(), &["--headless", "--report", name]));
         assert_eq!((code, &*errors), (Some(0), ""));
         let text = read(&path(name));
         assert!(text.starts_with(start), "{name}: {text}");
     }
     assert_eq!(read(&path("r.csv")).lines().count(), 2);
-    let (code, _, errors) = run(cluster(directory.path(), &["--report", "r.txt"]));
+    let (code, _, errors) = run(cluster(directory.path(), &["--headless", "--report", "r.txt"]));
     assert_eq!((code, errors.lines().count()), (Some(0), 1), "{errors}");
     assert!(["r.txt", "is JSON", ".json", ".html", ".csv"].iter().all(|name| errors.contains(name)), "{errors}");
     assert_eq!(serde_json::from_str::<Value>(&read(&path("r.txt"))).unwrap()["title"], "Pair");

@@ -11,7 +11,7 @@ use std::process::Stdio;
 use std::thread;
 use std::time::{Duration, Instant};
 
-const SIMULATION: &str = "cluster hello --engine simulation --duration 60s";
+const SIMULATION: &str = "cluster hello --engine simulation --headless --duration 60s";
 /// Longer than any reader's grace period.
 const PAUSE: Duration = Duration::from_secs(3);
 
@@ -173,7 +173,8 @@ fn command_ends_quietly_when_its_reader_leaves() {
     let _watched = start_in(home, "node 0 --data-dir own");
     output_of(home, "status own --wait");
 
-    for line in ["cluster hello --engine simulation --duration 10h", "replay run.jsonl --speed 1x", "watch own --json"] {
+    for line in ["cluster hello --engine simulation --headless --duration 10h", "replay run.jsonl --speed 1x", "watch own --json"]
+    {
         let (mut reader, writer) = io::pipe().unwrap();
         let mut run = spawn(home, line, writer, Stdio::piped());
         reader.read_exact(&mut [0]).unwrap();
