@@ -150,9 +150,26 @@ fn commands_start_with_the_name_of_the_program() {
     }
 }
 
+#[test]
+fn prose_of_the_readme_wraps_at_100_columns() {
+    for line in read("README.md").lines().filter(|line| !line.starts_with('|')) {
+        assert!(line.chars().count() <= 100, "{line}");
+    }
+}
+
+#[test]
+fn index_lists_every_page_of_the_manual() {
+    let index = read("docs/README.md");
+    for (page, _) in pages() {
+        let Ok(relative) = page.strip_prefix(path("docs")) else { continue };
+        let link = relative.to_string_lossy().replace('\\', "/");
+        assert!(link == "README.md" || index.contains(&format!("]({link})")), "docs/README.md doesn't list {link}");
+    }
+}
+
 /// All pages of the documentation with their paths.
 pub(crate) fn pages() -> Vec<(PathBuf, String)> {
-    let directories = ["", "docs/guide", "docs/lessons", "docs/reference", "docs/internals", "presets/lessons"];
+    let directories = ["", "docs", "docs/guide", "docs/lessons", "docs/reference", "docs/internals", "presets/lessons"];
     let files = directories.into_iter().flat_map(|directory| fs::read_dir(path(directory)).unwrap());
     let paths = files.map(|file| file.unwrap().path()).filter(|path| path.extension().is_some_and(|extension| extension == "md"));
     paths.map(|path| (path.clone(), fs::read_to_string(path).unwrap())).collect()

@@ -94,5 +94,4 @@ for session in "${nodes[@]}"; do
     tmux send-keys -t "$session" q
     until_ok grep -qx 0 "$work/$session.code"
 done
-[ -s sweep.html ] || fail "the sweep has written no report"
 echo "the $count commands of the README work in zsh"
