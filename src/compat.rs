@@ -167,6 +167,7 @@ pub(crate) mod moved_from_compare {
     }
 }
 
+#[cfg(feature = "rpc")]
 mod commands {
     use rumormill_scenario::class::Aggregator;
     use rumormill_scenario::state::model::{Refusal, Snapshot, UserCommand, answer_text};
