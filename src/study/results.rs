@@ -30,6 +30,13 @@ pub(crate) struct Results {
     unwanted: Vec<Range<u64>>,
 }
 
+impl Drop for Results {
+    fn drop(&mut self) {
+        // Closing isn't enough: a process that another thread is starting has a copy of the descriptor, which keeps the lock.
+        let _ = self.file.unlock();
+    }
+}
+
 impl Results {
     /// Opens or creates the file. `compare` returns how the columns of an existing file differ from these.
     pub(crate) fn open(path: &Path, columns: &[String], compare: impl FnOnce(&[String]) -> String) -> Result<Self, CliError> {
@@ -40,9 +47,23 @@ impl Results {
             is_stream(path).then(|| output::file::write_with(path, |out| unless_closed(out.write_all(header.as_bytes()))));
         let stream = stream.transpose().map_err(failed)?;
         let open = || File::options().read(true).write(true).create(true).truncate(false).open(path);
-        let mut file = if stream.is_some() { tempfile::tempfile() } else { open() }.map_err(failed)?;
+        let file = if stream.is_some() { tempfile::tempfile() } else { open() }.map_err(failed)?;
         lock(&file, path)?;
-        let (mut reader, mut found) = (BufReader::new(&file), Vec::new());
+
+        let mut results = Self { path: path.to_owned(), file, stream, header, end: 0, unwanted: Vec::new() };
+        results.prepare(columns, compare)?;
+        Ok(results)
+    }
+
+    /// Completes the header, or converts a file that another program has saved.
+    fn prepare(&mut self, columns: &[String], compare: impl FnOnce(&[String]) -> String) -> Result<(), CliError> {
+        let path = self.path.as_path();
+        let header = &self.header;
+        let mut file = &self.file;
+        let failed = |error: io::Error| write_error("--out", path, &error);
+
+        let mut reader = BufReader::new(file);
+        let mut found = Vec::new();
         reader.by_ref().take(LONGEST_HEADER).read_until(b'\n', &mut found).map_err(failed)?;
         let has_foreign_numbers = saved_numbers(reader, b',', columns).is_foreign;
         if header.as_bytes().starts_with(&found) && !has_foreign_numbers {
@@ -53,7 +74,7 @@ impl Results {
         } else if found.strip_suffix(b"\r\n") != Some(header.trim_end().as_bytes()) || has_foreign_numbers {
             // Another program has saved it. New rows need the same form.
             file.rewind().map_err(failed)?;
-            let line = first_lines(&file).and_then(|mut lines| lines.next().unwrap_or(Ok(String::new())));
+            let line = first_lines(file).and_then(|mut lines| lines.next().unwrap_or(Ok(String::new())));
             let line = line.or_else(|error| match error.kind() {
                 ErrorKind::InvalidData => Ok(String::new()),
                 _ => Err(failed(error)),
@@ -62,13 +83,13 @@ impl Results {
             let Some(separator) = SEPARATORS.into_iter().find(fits) else {
                 return Err(foreign_file(path, &compare(&Splitter::new(b',').split(line.trim_end()))));
             };
-            let converted = replace(path, |new| convert(&file, separator, columns, new));
-            file = converted.map_err(|error| match error.kind() {
+            let converted = replace(path, |new| convert(file, separator, columns, new));
+            self.file = converted.map_err(|error| match error.kind() {
                 ErrorKind::InvalidData => CliError::Usage(format!("--out {}: {error}", path.display())),
                 _ => failed(error),
             })?;
         }
-        Ok(Self { path: path.to_owned(), file, stream, header, end: 0, unwanted: Vec::new() })
+        Ok(())
     }
 
     pub(crate) fn path(&self) -> &Path {
@@ -382,6 +403,18 @@ mod tests {
             assert_eq!(rows(&mut open(&path).unwrap()), ["1", "3"], "{}", bytes.escape_ascii());
             assert_eq!(std::fs::read_to_string(&path).unwrap(), "a,b\n1,2\n3,4\n");
         }
+    }
+
+    #[test]
+    fn copy_of_the_descriptor_does_not_keep_the_lock() {
+        let directory = tempfile::tempdir().unwrap();
+        let path = directory.path().join("runs.csv");
+        let results = open(&path).unwrap();
+        let _inherited = results.file.try_clone().unwrap();
+        assert!(open(&path).is_err());
+
+        drop(results);
+        assert!(open(&path).is_ok());
     }
 
     #[test]
