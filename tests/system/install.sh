@@ -25,8 +25,10 @@ git -C "$repository" add --all
 git -C "$repository" -c user.name=Test -c user.email=test@example.org -c commit.gpgsign=false commit --quiet --message Test
 
 read -r -a install < <(grep '^cargo install .* URL ' "$root/docs/reference/deploy.md") || fail "deploy.md doesn't install from a URL"
+# With the same settings, Cargo would also mistake this checkout's build for the repository's. The other crates depend on these two.
+separate_build=(--config=profile.dev.package.rumormill-{node,scenario}.codegen-units=99)
 (cd "$work" && "${install[@]/#URL/file://$repository}" --quiet --root "$work/installed" --target-dir "$root/target" \
-    --debug --config profile.dev.package.rumormill-node.opt-level=0) || fail "it can't be installed"
+    --debug --config profile.dev.package.rumormill-node.opt-level=0 "${separate_build[@]}") || fail "it can't be installed"
 
 rumormill=$work/installed/bin/rumormill
 [ "$(ls "$work/installed/bin")" = rumormill ] || fail "it installs other programs too: $(ls "$work/installed/bin")"
