@@ -1,10 +1,10 @@
 # An image with the program, its browser page and their licenses, built from source:
 #
-#     docker build --tag rumormill:0.1.6 .
+#     docker build --tag rumormill:0.1.7 .
 #
 # Add `--platform linux/arm64` for another processor. Sweeps with a protocol in Python need its interpreter too:
 #
-#     docker build --tag rumormill:0.1.6-python --build-arg BASE=python:3.13-slim .
+#     docker build --tag rumormill:0.1.7-python --build-arg BASE=python:3.13-slim .
 #
 # scripts/dist copies this file to dist/ without the stage `build`, so that `docker build dist` compiles nothing.
 
