@@ -118,7 +118,8 @@ impl Session {
         let child = pair.slave.spawn_command(command).expect("the child process starts");
         let keys = pair.master.take_writer().expect("a writer");
         let mut reader = pair.master.try_clone_reader().expect("a reader");
-        let screen = Arc::new(Screen { parser: Mutex::new(vt100::Parser::new(rows, columns, 0)), drawn: Condvar::new() });
+        let parser = vt100::Parser::new(rows.try_into().expect("rows"), columns.try_into().expect("columns"), 0);
+        let screen = Arc::new(Screen { parser: Mutex::new(parser), drawn: Condvar::new() });
         let seen = Arc::clone(&screen);
         let stop_reader = Arc::new(AtomicBool::new(false));
         let ends = Arc::clone(&stop_reader);
@@ -176,7 +177,9 @@ fn session_draws_reacts_and_restores_the_terminal() {
     session.press("8");
     session.wait_for_text("following");
     let size = PtySize { rows: 24, cols: 80, ..PtySize::default() };
-    session.screen.parser.lock().expect("the screen").screen_mut().set_size(24, 80);
+    let rows = size.rows.try_into().expect("rows");
+    let columns = size.cols.try_into().expect("columns");
+    session.screen.parser.lock().expect("the screen").screen_mut().set_size(rows, columns);
     session.master.resize(size).expect("a smaller terminal");
     // Small pages have no frames.
     session.wait_for_text("\n── Logs ");

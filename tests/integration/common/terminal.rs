@@ -55,7 +55,8 @@ impl Terminal {
         let keys = pty.master.take_writer().unwrap();
         let (send, output) = channel();
         std::thread::spawn(move || forward_frames(reader, &send));
-        Self { pty: Some(pty), child: Some(child), process, keys, output, screen: vt100::Parser::new(36, 120, 0), modes }
+        let screen = vt100::Parser::new(36.try_into().unwrap(), 120.try_into().unwrap(), 0);
+        Self { pty: Some(pty), child: Some(child), process, keys, output, screen, modes }
     }
 
     pub(crate) fn wait(&mut self, time: Duration, what: &str, done: impl Fn(&str) -> bool) {
@@ -69,7 +70,7 @@ impl Terminal {
     }
 
     pub(crate) fn resize(&mut self, rows: u16, cols: u16) {
-        self.screen.screen_mut().set_size(rows, cols);
+        self.screen.screen_mut().set_size(rows.try_into().unwrap(), cols.try_into().unwrap());
         let pty = self.pty.as_ref().unwrap();
         pty.master.resize(PtySize { rows, cols, pixel_width: 0, pixel_height: 0 }).unwrap();
     }

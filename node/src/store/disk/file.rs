@@ -5,7 +5,6 @@ use crate::store::limits::CACHE_BYTES;
 use redb::backends::FileBackend;
 use redb::{BackendError, Builder, Database, DatabaseError, StorageBackend};
 use std::fs::File;
-use std::io;
 use std::ops::Bound;
 use std::path::Path;
 
@@ -29,7 +28,7 @@ struct WithoutFullSync {
 
 impl WithoutFullSync {
     fn new(file: File) -> Result<Self, DatabaseError> {
-        Ok(Self { backend: FileBackend::new(file.try_clone()?)?, file })
+        Ok(Self { backend: FileBackend::new(file.try_clone()?), file })
     }
 }
 
@@ -42,16 +41,16 @@ macro_rules! delegate {
 }
 
 impl StorageBackend for WithoutFullSync {
-    fn sync_data(&self) -> io::Result<()> {
-        sync_file(&self.file)
+    fn sync_data(&self) -> Result<(), BackendError> {
+        Ok(sync_file(&self.file)?)
     }
 
     delegate! {
-        fn len() -> io::Result<u64>;
-        fn read(offset: u64, out: &mut [u8]) -> io::Result<()>;
-        fn set_len(len: u64) -> io::Result<()>;
-        fn write(offset: u64, data: &[u8]) -> io::Result<()>;
-        fn close() -> io::Result<()>;
+        fn len() -> Result<u64, BackendError>;
+        fn read(offset: u64, out: &mut [u8]) -> Result<(), BackendError>;
+        fn set_len(len: u64) -> Result<(), BackendError>;
+        fn write(offset: u64, data: &[u8]) -> Result<(), BackendError>;
+        fn close() -> Result<(), BackendError>;
         fn try_lock_range(start: Bound<u64>, end: Bound<u64>) -> Result<bool, BackendError>;
         fn try_lock_shared_range(start: Bound<u64>, end: Bound<u64>) -> Result<bool, BackendError>;
         fn lock_range(start: Bound<u64>, end: Bound<u64>) -> Result<(), BackendError>;

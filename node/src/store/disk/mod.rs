@@ -13,7 +13,7 @@ use super::{Batch, ChainMark, Store, StoreError};
 use crate::chain::{AccountId, Block, BlockId, ChainId, ChainSpec, Hash256, Header, Snapshot, State, Stored};
 use crate::shared_sort::SharedSort;
 use crate::util::catch_panic;
-use redb::{Database, DatabaseError, ReadableDatabase, ReadableTable, ReadableTableMetadata, Table, TableDefinition, TableError};
+use redb::{CompactionMode, Database, DatabaseError, ReadableDatabase, ReadableTable, ReadableTableMetadata, Table, TableDefinition, TableError};
 use std::cell::{Cell, RefCell};
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
@@ -172,7 +172,7 @@ impl DiskStore {
         let compact = || {
             let mut opened = database.take().map_or_else(opener, Ok)?;
             // Each call makes some progress.
-            while opened.compact()? {}
+            while opened.compact(CompactionMode::Balanced)? {}
             Ok::<_, redb::Error>(())
         };
         match catch_panic(compact) {
@@ -316,7 +316,7 @@ impl DiskStore {
             }
             if batch.first_block > committed.first_block {
                 let key = |height| layout::header_key(height, &BlockId::default());
-                for entry in headers.range::<&[u8; 40]>(&key(committed.first_block)..&key(batch.first_block))? {
+                for entry in headers.range(&key(committed.first_block)..&key(batch.first_block))? {
                     let (key, _) = entry?;
                     if let Some(id) = key.value().last_chunk() {
                         blocks.remove(id)?;
@@ -412,7 +412,7 @@ impl Store for DiskStore {
             }
 
             let mut missing = Vec::new();
-            for entry in headers.range::<&[u8; 40]>(&layout::header_key(from_height, &BlockId::default())..)? {
+            for entry in headers.range(&layout::header_key(from_height, &BlockId::default())..)? {
                 let (key, _) = entry?;
                 if let Some(id) = key.value().last_chunk()
                     && blocks.get(id)?.is_none()
