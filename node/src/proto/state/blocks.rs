@@ -4,8 +4,8 @@ use super::{Miner, State};
 use crate::chain::{Block, BlockId, Connected, Reorg, TxId, Verdict};
 use crate::proto::limits::REPORTED_BLOCKS;
 use crate::proto::report::{report_balances, report_transfers};
-use crate::proto::{DropReason, Event};
-use crate::wire::MessageKind;
+use crate::proto::{ConnectionId, DropReason, Event};
+use crate::wire::{Message, MessageKind};
 use std::sync::Arc;
 
 impl State {
@@ -30,8 +30,14 @@ impl State {
         }
     }
 
+    pub(super) fn on_state_part(&mut self, connection: ConnectionId, message: &Message) {
+        if self.sync.on_state_part(&mut self.cx, &mut self.peers, connection, message) {
+            self.on_snapshot();
+        }
+    }
+
     /// The node starts from a downloaded state.
-    pub(super) fn on_snapshot(&mut self) {
+    fn on_snapshot(&mut self) {
         let Self { cx, peers, sync, .. } = self;
         self.payments.on_new_tip(cx, &sync.ledger, &mut self.mempool, &[], None, false);
         self.storage.payments.extend(self.payments.take_changes());

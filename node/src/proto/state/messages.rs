@@ -110,11 +110,7 @@ impl State {
                 let answer = answer_state_part(sync, *block, *prefix);
                 peers.serve(cx, connection, answer);
             }
-            Message::StatePart { .. } => {
-                if sync.on_state_part(cx, peers, connection, message) {
-                    self.on_snapshot();
-                }
-            }
+            Message::StatePart { .. } => self.on_state_part(connection, message),
             Message::ProofSubmission { header } => sync.on_headers(cx, peers, connection, false, std::slice::from_ref(header)),
             Message::BlockAccepted { id, height } => {
                 if sync.ledger.header(id).is_some_and(|header| header.miner == cx.id.account()) {
