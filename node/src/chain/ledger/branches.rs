@@ -73,6 +73,13 @@ impl Paths {
     }
 
     fn begin(&mut self, tree: &Tree, last: Index) {
+        // Copying the shared blocks from another path is much faster than looking up each of them.
+        let parent = tree.get(last).parent;
+        if let Some((path, position)) = self.0.iter().find_map(|path| Some((path, path.position(tree, parent)?))) {
+            let blocks = path.blocks.range(..=position).copied().chain([last]).collect();
+            return self.0.push(Path { blocks, growing: false });
+        }
+
         let mut blocks: VecDeque<Index> = tree.back_from(last).take_while(|index| !tree.get(*index).validated).collect();
         blocks.make_contiguous().reverse();
         if !blocks.is_empty() {
@@ -112,10 +119,10 @@ impl Paths {
         self.0.retain(|path| path.is_worth_keeping(tree, threshold));
     }
 
-    /// Truncates each path before its first block that does not pass.
+    /// Truncates each path before its first block that does not pass. If a block passes, its unvalidated ancestors must pass too.
     pub(super) fn truncate(&mut self, tree: &Tree, threshold: &Threshold, passes: impl Fn(Index) -> bool) {
         for mut path in std::mem::take(&mut self.0) {
-            let length = path.blocks.iter().take_while(|index| passes(**index)).count();
+            let length = path.blocks.partition_point(|index| passes(*index));
             path.blocks.truncate(length);
             if length > 0 && path.is_worth_keeping(tree, threshold) && self.0.iter().all(|other| other.last() != path.last()) {
                 self.0.push(path);
@@ -295,5 +302,55 @@ impl Ledger {
             self.bodies.remove(index);
             self.loads.remove(&index);
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::chain::Header;
+    use crate::testing::chain::{Builder, easy_spec};
+    use std::cell::Cell;
+
+    const LENGTH: usize = 200;
+
+    /// A ledger with an unvalidated branch, and with a sibling of its last header.
+    fn forked_ledger() -> Ledger {
+        let mut builder = Builder::new(easy_spec());
+        builder.grow(LENGTH, 1);
+        let sibling = builder.fork_at(LENGTH - 1).mine(Vec::new(), 2);
+
+        let mut ledger = Ledger::new(easy_spec());
+        let headers: Vec<Header> = builder.blocks[1..].iter().chain([&sibling]).map(|block| block.header).collect();
+        for header in &headers {
+            ledger.insert_header(header, 1 << 50).unwrap();
+        }
+        ledger
+    }
+
+    #[test]
+    fn path_of_a_sibling_has_all_its_unvalidated_ancestors() {
+        let ledger = forked_ledger();
+        assert_eq!(ledger.paths.iter().count(), 2);
+        for path in ledger.paths.iter() {
+            let mut ancestors: Vec<Index> = ledger.tree.back_from(path.last()).take(LENGTH).collect();
+            ancestors.reverse();
+            assert_eq!(path.blocks, ancestors);
+        }
+    }
+
+    #[test]
+    fn truncating_tests_only_a_few_blocks_of_each_path() {
+        let mut ledger = forked_ledger();
+        let threshold = ledger.threshold();
+        let tested = Cell::new(0);
+        ledger.paths.truncate(&ledger.tree, &threshold, |index| {
+            tested.set(tested.get() + 1);
+            ledger.tree.height(index) <= 150
+        });
+
+        let lengths: Vec<usize> = ledger.paths.iter().map(|path| path.blocks.len()).collect();
+        assert_eq!(lengths, [150]);
+        assert!(tested.get() < 30, "{} blocks", tested.get());
     }
 }
