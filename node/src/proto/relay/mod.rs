@@ -37,7 +37,7 @@ use announcements::Pace;
 use inventory::Inventory;
 use polls::Polls;
 use rejections::Rejection;
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, VecDeque};
 
 /// How often a transaction that one peer did not send is requested from others, at most, while that peer's requests are replaced.
 const REPEATED_REQUESTS: usize = 8;
@@ -46,7 +46,9 @@ const REPEATED_REQUESTS: usize = 8;
 pub(crate) struct Relay {
     inventory: Inventory,
     /// Transactions whose signatures are being checked, by request: the sender (`None` if submitted to this node) and their ids.
-    checking: SmallMap<u64, (Option<Sender>, Vec<TxId>)>,
+    checks: BTreeMap<u64, (Option<Sender>, Vec<TxId>)>,
+    /// Number of transactions in `checks`.
+    checking: usize,
     /// The oldest first.
     rejections: VecDeque<Rejection>,
     polls: Polls,
@@ -71,7 +73,8 @@ impl Relay {
     pub(crate) fn new(config: &Config, now: Time) -> Self {
         Self {
             inventory: Inventory::new(config.limits.seen_time, now),
-            checking: SmallMap::new(),
+            checks: BTreeMap::new(),
+            checking: 0,
             rejections: VecDeque::new(),
             polls: Polls::default(),
             loads: SmallMap::new(),
@@ -93,11 +96,6 @@ impl Relay {
         self.best.1.iter().take(limit).copied().collect()
     }
 
-    /// Number of transactions whose signatures are being checked.
-    fn checking(&self) -> usize {
-        self.checking.values().map(|(_, ids)| ids.len()).sum()
-    }
-
     /// Sizes against their limits: name, size, limit.
     pub(crate) fn sizes(&self, peers: &Peers) -> [(&'static str, usize, usize); 7] {
         let waiting = peers.values().map(|peer| peer.relay.uploads.waiting.len()).max().unwrap_or(0);
@@ -109,7 +107,7 @@ impl Relay {
             ("requested transactions", self.inventory.all_requested().count(), requests),
             ("transactions offered by one peer", offered, OFFERED_TRANSACTIONS),
             ("rejected transactions", self.rejections.len(), REJECTIONS),
-            ("transactions being checked", self.checking(), TRANSACTIONS_CHECKING),
+            ("transactions being checked", self.checking, TRANSACTIONS_CHECKING),
             ("blocks requested by one peer", waiting, QUEUED_REQUESTS),
         ]
     }

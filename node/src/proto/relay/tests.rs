@@ -222,15 +222,20 @@ fn submitted_transaction_ends_a_pending_request() {
 
 #[test]
 fn transaction_is_refused_while_too_many_are_being_checked() {
-    let (mut fixture, mut relay, _, _) = fixture(0);
-    relay.checking.insert(u64::MAX, (None, vec![TxId::default(); TRANSACTIONS_CHECKING - 1]));
+    let (mut fixture, mut relay, _, mut mempool) = fixture(0);
+    relay.checking = TRANSACTIONS_CHECKING - 1;
     let last = pay(0, 0, 5, 1);
     let excess = pay(1, 0, 5, 1);
     fixture.take_events();
 
+    relay.submit(&mut fixture.cx, &mut fixture.peers, pay(2, 0, 5, 1));
+    assert!(check(&mut fixture, &mut relay, &mut mempool));
+    assert_eq!(relay.checking, TRANSACTIONS_CHECKING - 1, "a finished check frees its slot");
+    fixture.take_events();
+
     relay.submit(&mut fixture.cx, &mut fixture.peers, last);
     relay.submit(&mut fixture.cx, &mut fixture.peers, excess);
-    assert_eq!(relay.checking(), TRANSACTIONS_CHECKING);
+    assert_eq!(relay.checking, TRANSACTIONS_CHECKING);
     assert_eq!(fixture.take_events(), [Event::TransactionRejected { id: excess.id(), reason: SubmitError::Overloaded }]);
     assert!(relay.inventory.holders(&excess.id()).is_none(), "a later announcement is requested again");
 }

@@ -230,7 +230,7 @@ impl Relay {
         if transactions.is_empty() {
             return;
         }
-        if self.checking() + transactions.len() > TRANSACTIONS_CHECKING {
+        if self.checking + transactions.len() > TRANSACTIONS_CHECKING {
             // This node is too slow. A poll brings them back.
             for id in ids {
                 self.inventory.forget(&id);
@@ -239,7 +239,8 @@ impl Relay {
             return;
         }
         let request = cx.next_request();
-        self.checking.insert(request, (sender, ids));
+        self.checking += ids.len();
+        self.checks.insert(request, (sender, ids));
         cx.out.push(Output::CheckTransactions { request, transactions });
     }
 
@@ -253,7 +254,9 @@ impl Relay {
         request: u64,
         results: Vec<(Transaction, Result<(), TransactionError>)>,
     ) -> bool {
-        let Some((sender, ids)) = self.checking.remove(&request) else { return false };
+        let Some((sender, ids)) = self.checks.remove(&request) else { return false };
+        self.checking -= ids.len();
+
         let from = sender.map(|sender| sender.connection);
         let origin = if from.is_some() { Origin::Peer } else { Origin::User };
         let mut accepted = Vec::new();
