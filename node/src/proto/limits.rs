@@ -236,7 +236,7 @@ pub const SPAM_RATE: u64 = 1_000;
 pub const PING_BURST: u64 = OUTBOX_MESSAGES as u64 / 2;
 /// Pings that are answered per second over a longer time.
 pub const PING_RATE: u64 = SPAM_RATE;
-/// Bytes of headers and bodies that a peer may request at once: a window of the largest bodies.
+/// Bytes of headers, bodies and transactions that a peer may request at once: a window of the largest bodies.
 pub const SERVED_BURST: u64 = 256 << 20;
 /// Bytes that a peer may request per second over a longer time: three times what an honest peer can validate.
 pub const SERVED_RATE: u64 = 64 << 20;

@@ -20,7 +20,7 @@ use std::time::Duration;
 pub(crate) struct Request {
     /// The peer that it is requested from.
     peer: ConnectionId,
-    deadline: Time,
+    pub(super) deadline: Time,
     /// Peers that have it, in the order of their announcements.
     pub(crate) holders: Vec<ConnectionId>,
 }

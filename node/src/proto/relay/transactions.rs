@@ -125,6 +125,7 @@ impl Relay {
     /// Requests a transaction that was requested from `failed` from another peer that has it.
     fn request_elsewhere(&mut self, cx: &mut Context, peers: &mut Peers, id: TxId, failed: ConnectionId) {
         let Some(request) = self.inventory.request_to(&id, failed) else { return };
+        cx.timers.cancel(request.deadline, Timer::Transaction(id));
         if let Some(peer) = peers.get_mut(&failed) {
             peer.relay.requested = peer.relay.requested.saturating_sub(1);
         }
@@ -172,7 +173,7 @@ impl Relay {
             }
         }
         for batch in found.chunks(TRANSACTIONS_BYTES / Transaction::SIZE) {
-            peers.send(cx, connection, Message::Transactions { transactions: batch.to_vec() });
+            peers.serve(cx, connection, Message::Transactions { transactions: batch.to_vec() });
         }
         if !missing.is_empty() {
             peers.send(cx, connection, Message::NotFound { ids: missing });
