@@ -178,7 +178,7 @@ impl Synchronizer {
                 // after each answer with a block.
                 self.history.push(Arc::clone(block));
             } else if let Some(sender) = from.and_then(|connection| peers.sender(connection)) {
-                self.remember_sender(id, sender);
+                self.remember_sender(block.header.height, id, sender);
                 self.downloaded += u64::from(self.is_active());
                 report_received(cx, id, block, sender);
             }
@@ -188,22 +188,18 @@ impl Synchronizer {
     }
 
     /// Keeps the sender of a body until its verdict.
-    fn remember_sender(&mut self, id: BlockId, sender: Sender) {
+    fn remember_sender(&mut self, height: u64, id: BlockId, sender: Sender) {
         if self.senders.len() >= BODY_SOURCES {
             // The lowest block belongs to a branch that will not be validated.
-            let height = |id: &BlockId| self.ledger.header(id).map_or(0, |header| header.height);
-            let lowest = self.senders.keys().min_by_key(|id| (height(id), **id)).copied();
-            if let Some(lowest) = lowest {
-                self.senders.remove(&lowest);
-            }
+            self.senders.pop_first();
         }
-        self.senders.insert(id, sender);
+        self.senders.insert((height, id), sender);
     }
 
     /// A block was validated. [`Synchronizer::continue_after_block`] has to follow.
     pub(crate) fn on_validated(&mut self, cx: &mut Context, peers: &mut Peers, verdict: &Verdict) -> Connected {
         let id = verdict.id;
-        let sender = self.senders.remove(&id);
+        let sender = self.senders.remove(&(verdict.block.header.height, id));
         if verdict.result.is_ok() {
             self.refusals.remove(&id);
             if self.is_old(cx, &verdict.block.header) {
@@ -252,7 +248,7 @@ impl Synchronizer {
 
     /// The other bodies of a forger are probably wrong too. Requesting each only when its turn comes would take long.
     fn forget_bodies_of(&mut self, forger: Sender) {
-        self.senders.retain(|id, sender| {
+        self.senders.retain(|(_, id), sender| {
             let is_suspect = sender.id == forger.id;
             if is_suspect {
                 self.ledger.forget_body(id);

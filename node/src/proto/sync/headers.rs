@@ -279,7 +279,7 @@ impl Synchronizer {
         if self.ledger.unvalidated_headers() > 0 {
             let offered = peers.values().filter(|peer| !peer.is_closing()).filter_map(|peer| peer.sync.best_known);
             self.ledger.prune(offered.chain(self.last_submitted));
-            self.senders.retain(|id, _| self.ledger.header(id).is_some());
+            self.senders.retain(|(_, id), _| self.ledger.header(id).is_some());
         }
     }
 

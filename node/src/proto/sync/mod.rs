@@ -82,9 +82,9 @@ pub(crate) struct Synchronizer {
     has_offers: bool,
     requests: BTreeMap<BlockId, BodyRequest>,
     /// Peers that did not send a body, and since when.
-    refusals: SmallMap<BlockId, SmallMap<ConnectionId, Time>>,
-    /// The senders of bodies that are not validated yet.
-    senders: BTreeMap<BlockId, Sender>,
+    refusals: BTreeMap<BlockId, SmallMap<ConnectionId, Time>>,
+    /// The senders of bodies that are not validated yet, by the height and id of the block.
+    senders: BTreeMap<(u64, BlockId), Sender>,
     /// The pending [`Output::Load`] for the ledger.
     pub(crate) loading: Option<u64>,
     /// The block that a user has last submitted. Its branch is kept like one that a peer offers, because more may follow.
@@ -141,7 +141,7 @@ impl Synchronizer {
             headers_from: None,
             has_offers: true,
             requests: BTreeMap::new(),
-            refusals: SmallMap::new(),
+            refusals: BTreeMap::new(),
             senders: BTreeMap::new(),
             loading: None,
             last_submitted: None,
@@ -279,7 +279,7 @@ impl Synchronizer {
 
     /// A peer did not send a body, and does not get another request for it for a while.
     fn note_refusal(&mut self, id: BlockId, connection: ConnectionId, now: Time) {
-        self.refusals.get_or_default(id).insert(connection, now);
+        self.refusals.entry(id).or_default().insert(connection, now);
     }
 
     /// Drops old refusals: by now the peer may have the block.
