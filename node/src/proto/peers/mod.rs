@@ -209,12 +209,20 @@ impl Peers {
 
     /// Sends what a peer requested. Penalizes it if it requests more than a connection can carry.
     pub(super) fn serve(&mut self, cx: &mut Context, connection: ConnectionId, message: Message) {
-        let Some(peer) = self.get_mut(&connection) else { return };
-        if peer.requests_too_much(cx.now, encoded_len(&message) as u64) {
-            cx.metrics.count_drop(DropReason::RateLimited);
-            return self.penalize(cx, connection, Misbehavior::Spam);
+        if self.charge_served(cx, connection, encoded_len(&message)) {
+            self.send(cx, connection, message);
         }
-        self.send(cx, connection, message);
+    }
+
+    /// Counts bytes as served to a peer, and penalizes it beyond its limit. Returns whether they are within the limit.
+    pub(super) fn charge_served(&mut self, cx: &mut Context, connection: ConnectionId, bytes: usize) -> bool {
+        let Some(peer) = self.get_mut(&connection) else { return false };
+        if peer.requests_too_much(cx.now, bytes as u64) {
+            cx.metrics.count_drop(DropReason::RateLimited);
+            self.penalize(cx, connection, Misbehavior::Spam);
+            return false;
+        }
+        true
     }
 
     /// Sends `Goodbye` to a peer and closes the connection.

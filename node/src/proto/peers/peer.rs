@@ -364,7 +364,11 @@ impl Peer {
             Unrequested::UnlessAnswer if message.kind() == MessageKind::Peers => {
                 !(message.is_answer() && self.discovery.addresses_requested)
             }
-            Unrequested::UnlessAnswer => !message.is_answer(),
+            Unrequested::UnlessAnswer => match message {
+                // The node takes up a compact block even if it wasn't requested, so the sender's flag is not enough.
+                Message::CompactBlock { answer: true, header, .. } => !self.sync.bodies.contains(&header.id()),
+                _ => !message.is_answer(),
+            },
             Unrequested::Never => false,
         };
         let rate = self.adapt(&cx.config.limits.unrequested_messages());

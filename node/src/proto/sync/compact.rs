@@ -3,9 +3,12 @@
 //! A compact block that the node does not expect announces a new block. If the node takes it up, it counts as requested from its sender.
 //! The node then fills it from the mempool, and asks the sender for the transactions that are missing, or for the whole block if they
 //! are many. A complete block goes the way of any other body.
+//!
+//! Filling a block searches the whole mempool, however small the message is. That is free for a new best block, which a peer
+//! can't produce at will. For any other block, it counts as data that the node has served to the sender.
 
 use super::Synchronizer;
-use crate::chain::{BlockId, Hash256, Header, Mempool, Transaction};
+use crate::chain::{BlockId, Hash256, Header, Mempool, Transaction, TxId};
 use crate::proto::context::Context;
 use crate::proto::peers::Peers;
 use crate::proto::relay::blocks::PartialBlock;
@@ -40,6 +43,7 @@ impl Synchronizer {
     ) {
         let Message::CompactBlock { answer, header, key, ids } = message else { return };
         let id = header.id();
+        let is_repeated = self.ledger.header(&id).is_some() && !is_expected(peers, connection, &id);
         match self.judge_compact(peers, connection, &id, *answer) {
             CompactCase::Expected => {}
             CompactCase::Unrequested => return peers.penalize(cx, connection, Misbehavior::LateAnswer),
@@ -55,6 +59,12 @@ impl Synchronizer {
         let request = self.requests.get_mut(&id).filter(|request| request.from == connection && !request.has_compact);
         let Some(request) = request else { return };
         request.has_compact = true;
+
+        // The search costs the sender as much as a list of the mempool's ids.
+        let is_free = !is_repeated && self.ledger.best_header().id == id;
+        if !is_free && !peers.charge_served(cx, connection, mempool.len() * size_of::<TxId>()) {
+            return;
+        }
 
         let partial = PartialBlock::new(*header, *key, ids, mempool);
         let indexes = partial.missing();
