@@ -65,7 +65,10 @@ impl Synchronizer {
         } else {
             Delivery::Announced
         };
-        self.note_size(cx, size, delivery);
+        let was_withholding = peers.get(&connection).is_some_and(|peer| peer.sync.withholding);
+        if delivery == Delivery::Expected {
+            self.note_size(cx, &id, size);
+        }
         self.note_delivery(cx, peers, connection, id, delivery);
         if let Some(peer) = peers.get_mut(&connection) {
             match delivery {
@@ -78,7 +81,10 @@ impl Synchronizer {
         match self.judge_body(&id, block, delivery, is_sought) {
             BodyCase::Duplicate => {
                 cx.report_dropped(Hash256(id.0), connection, DropReason::Duplicate);
-                self.schedule(cx, peers);
+                // Answers have no rate limit. A late duplicate frees no slot, and at most makes its sender reliable again.
+                if delivery != Delivery::Late || was_withholding {
+                    self.schedule(cx, peers);
+                }
             }
             BodyCase::Sought | BodyCase::LowWork => self.schedule(cx, peers),
             BodyCase::Rival => self.on_rival(cx, peers, connection, slice::from_ref(&block.header)),
@@ -92,13 +98,17 @@ impl Synchronizer {
         }
     }
 
-    /// The sizes of bodies determine how many are requested next, and when.
-    fn note_size(&mut self, cx: &mut Context, size: usize, delivery: Delivery) {
-        if delivery == Delivery::Expected {
-            let earlier = self.body_size.unwrap_or(0);
-            self.body_size = Some(size.max(earlier - earlier / 8));
+    /// The sizes of expected bodies determine how many are requested next, and when. Other bodies don't count, or a peer could
+    /// pause the downloads forever.
+    fn note_size(&mut self, cx: &mut Context, id: &BlockId, size: usize) {
+        let earlier = self.body_size.unwrap_or(0);
+        self.body_size = Some(size.max(earlier - earlier / 8));
+
+        // The ledger never keeps such a body, so a compact block can make the node expect it again and again.
+        let is_useless = self.ledger.is_invalid(id) || self.ledger.is_known_rival(id);
+        if !is_useless {
+            self.limit_bandwidth(cx, size);
         }
-        self.limit_bandwidth(cx, size);
     }
 
     /// Notes that the sender has a block, and that it answers requests.
