@@ -1,7 +1,7 @@
 //! Messages from peers: checks their rate and passes them to the component that they concern.
 
 use super::State;
-use crate::chain::{BlockId, TxId};
+use crate::chain::{BlockId, Header, Ledger, TxId};
 use crate::proto::counters::Metric;
 use crate::proto::peers::Allowance;
 use crate::proto::sync::answer_state_part;
@@ -88,10 +88,7 @@ impl State {
                 peers.serve(cx, connection, Message::Headers { answer: true, headers });
             }
             Message::GetHeadersUntil { locator, last, limit } => {
-                let mut headers = sync.ledger.headers_after(locator, MAX_HEADERS.min(*limit as usize));
-                if let Some(last) = sync.ledger.header(last).and_then(|last| headers.iter().position(|header| header == last)) {
-                    headers.truncate(last + 1);
-                }
+                let headers = headers_until(&sync.ledger, locator, last, MAX_HEADERS.min(*limit as usize));
                 peers.serve(cx, connection, Message::Headers { answer: true, headers });
             }
             Message::Headers { answer, headers } => sync.on_headers(cx, peers, connection, *answer, headers),
@@ -129,13 +126,19 @@ impl State {
                 sync.on_block_transactions(cx, peers, connection, *id, transactions);
             }
             Message::NotFound { ids } => {
+                let mut concerns_sync = false;
                 for id in ids {
-                    if !sync.on_not_found(cx, peers, connection, BlockId(id.0)) {
+                    if sync.on_not_found(cx, peers, connection, BlockId(id.0)) {
+                        concerns_sync = true;
+                    } else {
                         relay.on_not_found(cx, peers, connection, TxId(id.0));
                     }
                 }
                 relay.request_offered(cx, peers, mempool, connection);
-                sync.schedule(cx, peers);
+                // This message has no rate limit, and scheduling may walk a whole window of blocks.
+                if concerns_sync {
+                    sync.schedule(cx, peers);
+                }
                 self.protocols.on_not_found(cx, peers, connection, ids);
             }
             // They would take bandwidth from the download, and can't be checked against an old state anyway.
@@ -190,6 +193,20 @@ impl State {
             _ => {}
         }
     }
+}
+
+/// Up to `limit` headers of the main chain after a locator, ending with `last` if that is among them. No others are copied,
+/// because the peer's budget pays only for those that are sent.
+fn headers_until(ledger: &Ledger, locator: &[BlockId], last: &BlockId, limit: usize) -> Vec<Header> {
+    let mut count = limit as u64;
+    if let Some(end) = ledger.header(last)
+        && ledger.at_height(end.height) == Some(*last)
+        && let Some(first) = ledger.headers_after(locator, 1).first()
+        && first.height <= end.height
+    {
+        count = count.min(end.height - first.height + 1);
+    }
+    ledger.headers_after(locator, count as usize)
 }
 
 /// Whether a message announces blocks or transactions, or contains them without a request.
