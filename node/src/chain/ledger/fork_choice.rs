@@ -118,6 +118,7 @@ impl Ledger {
         if self.main.contains(&self.tree, index) {
             return self.main.last();
         }
+        // This walks all later headers, but a side block waits to become final only until the state of this tip is computed.
         let validated = self.tree.with_descendants(index).into_iter().filter(|index| self.tree.get(*index).validated);
         validated.fold(index, |best, other| if self.is_better(other, best) { other } else { best })
     }

@@ -45,6 +45,8 @@ impl Synchronizer {
     pub(super) fn note_rival_chain(&mut self, cx: &Context, peer: &mut PeerSync, headers: &[Header]) {
         let Some((work, _)) = weigh(&self.ledger, headers) else { return };
         let parent = headers[0].parent;
+
+        // A peer can't make this walk long at will: a rival branch doesn't grow, and its unvalidated headers are pruned.
         let ancestors = successors(Some(parent), |id| Some(self.ledger.header(id)?.parent));
         let mut heights = ancestors.map_while(|id| Some((id, self.ledger.header(&id)?.height)));
         let fork = heights.find(|(id, height)| self.ledger.at_height(*height) == Some(*id)).map_or(0, |(_, height)| height);

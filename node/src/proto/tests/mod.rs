@@ -39,6 +39,7 @@ mod slots;
 mod tips;
 mod traversal;
 mod withheld_bodies;
+mod workload;
 
 const SECOND: Duration = Duration::from_secs(1);
 
