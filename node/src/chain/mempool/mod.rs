@@ -23,6 +23,8 @@ pub struct Mempool {
     state: State,
     /// Number of transactions added so far. Of two with the same fee, the first one is mined first.
     arrivals: u64,
+    /// Number of transactions that don't wait for a missing nonce.
+    minable: usize,
     capacity: usize,
     /// See [`Mempool::take_evicted`]. At most `capacity`.
     evicted: Vec<TxId>,
@@ -42,6 +44,7 @@ impl Mempool {
             indexes: Indexes::default(),
             state,
             arrivals: 0,
+            minable: 0,
             capacity,
             evicted: Vec::new(),
             expired: RecentIds::default(),
@@ -186,14 +189,7 @@ impl Mempool {
 
     /// The length of [`Mempool::best`], without the cost of choosing.
     pub(crate) fn best_len(&self, count: usize) -> usize {
-        let mut length = 0;
-        for queue in self.queues.values() {
-            length += queue.minable();
-            if length >= count {
-                return count;
-            }
-        }
-        length
+        self.minable.min(count)
     }
 
     fn best_by<T>(&mut self, count: usize, map: impl Fn(&Pending) -> T) -> Vec<T> {
@@ -235,17 +231,18 @@ impl Mempool {
     }
 
     /// Adds a transaction that was in a block or in the pool before. The later transactions of its account depend on it, so they
-    /// make room if the balance does not cover all.
+    /// make room if the balance does not cover all. If it's rejected, they stay.
     pub(crate) fn restore(&mut self, id: TxId, transaction: Transaction, now: u64) -> Result<(), PoolError> {
-        let Transfer { from, nonce, .. } = transaction.transfer;
-        loop {
-            let result = self.insert_known(id, transaction, now);
-            let has_later = self.queues.get(&from).and_then(Queue::last_nonce).is_some_and(|last| last > nonce);
-            if result != Err(PoolError::Unaffordable) || !has_later {
-                return result;
-            }
-            self.drop_last(from);
+        let result = self.insert_known(id, transaction, now);
+        if result != Err(PoolError::Unaffordable) {
+            return result;
         }
+
+        let transfer = &transaction.transfer;
+        let queue = self.queues.get(&transfer.from);
+        let len = queue.and_then(|queue| queue.len_with_room_for(transfer)).ok_or(PoolError::Unaffordable)?;
+        self.edit(transfer.from, |queue| queue.truncate(len));
+        self.insert_known(id, transaction, now)
     }
 
     /// Removes transactions that are older than an hour. Checks all transactions, since an index by age would cost more.
@@ -267,7 +264,9 @@ impl Mempool {
     fn edit<R: IntoIterator<Item = Pending>>(&mut self, id: AccountId, change: impl FnOnce(&mut Queue) -> R) {
         let Some(queue) = self.queues.get_mut(&id) else { return };
         self.indexes.remove(&id, queue);
+        self.minable -= queue.minable();
         let removed = change(queue);
+        self.minable += queue.minable();
         self.indexes.insert(&id, queue);
         for pending in removed {
             self.by_id.remove(&pending.shared.id);

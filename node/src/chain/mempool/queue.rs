@@ -101,8 +101,18 @@ impl Queue {
         if later.last().is_some_and(|last| last.nonce() - nonce < later.len() as u64) {
             return nonce.saturating_add(later.len() as u64);
         }
-        let taken = later.iter().enumerate().take_while(|(index, pending)| pending.nonce() - nonce == *index as u64);
-        nonce.saturating_add(taken.count() as u64)
+
+        // Bisects for the first gap. Before it, a transaction's position is its distance from `nonce`.
+        let mut candidates = 0..later.len();
+        while !candidates.is_empty() {
+            let middle = candidates.start.midpoint(candidates.end);
+            if later[middle].nonce() - nonce == middle as u64 {
+                candidates.start = middle + 1;
+            } else {
+                candidates.end = middle;
+            }
+        }
+        nonce.saturating_add(candidates.start as u64)
     }
 
     /// The number of transactions up to the first missing nonce.
@@ -168,12 +178,44 @@ impl Queue {
         let used = self.transactions.partition_point(|pending| pending.nonce() < account.nonce);
         let mut removed: Vec<_> = self.transactions.drain(..used).collect();
         self.subtract(&removed);
-        while let Some(nonce) = self.last_nonce() {
-            if nonce - account.nonce < POOL_ACCOUNT_CHAIN && self.cost <= u128::from(account.balance) {
-                break;
-            }
-            removed.extend(self.remove(nonce));
+
+        let in_reach = self.transactions.partition_point(|pending| pending.nonce() - account.nonce < POOL_ACCOUNT_CHAIN);
+        let affordable = self.affordable_len(self.cost, 0).unwrap_or(0);
+        removed.extend(self.truncate(in_reach.min(affordable)));
+        removed
+    }
+
+    /// How many transactions can stay if `transfer` is added, and only later ones make room for it. `None` if it's unaffordable even
+    /// without them.
+    pub(super) fn len_with_room_for(&self, transfer: &Transfer) -> Option<usize> {
+        if cost(transfer) > u128::from(self.account.balance) {
+            return None;
         }
+
+        let replaced = self.get(transfer.nonce).map_or(0, |pending| cost(pending.transfer()));
+        let first_later = self.transactions.partition_point(|pending| pending.nonce() <= transfer.nonce);
+        self.affordable_len(self.cost - replaced + cost(transfer), first_later)
+    }
+
+    /// The length at which the balance covers `total`, less the cost of the transactions beyond that length. `None` if it's below
+    /// `min_len`.
+    fn affordable_len(&self, mut total: u128, min_len: usize) -> Option<usize> {
+        let mut len = self.transactions.len();
+        while total > u128::from(self.account.balance) {
+            if len == min_len {
+                return None;
+            }
+            len -= 1;
+            total -= cost(self.transactions[len].transfer());
+        }
+        Some(len)
+    }
+
+    /// Removes and returns the transactions after the first `len`, the last one first. They leave in one step, because each removal can
+    /// take a search for the lowest fee.
+    pub(super) fn truncate(&mut self, len: usize) -> Vec<Pending> {
+        let removed: Vec<_> = self.transactions.drain(len..).rev().collect();
+        self.subtract(&removed);
         removed
     }
 }

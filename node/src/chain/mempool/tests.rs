@@ -46,6 +46,38 @@ fn insert_checks_nonce_balance_and_fee() {
 }
 
 #[test]
+fn later_transactions_make_room_only_for_one_that_fits() {
+    let first = pay(0, 0, 599, 1);
+    let later = [pay(0, 2, 99, 1), pay(0, 3, 99, 1)];
+    let mut pool = pool(10, &state(&[(0, 1_000, 0)]), &[first, later[0], later[1]]);
+
+    for amount in [400, 1_000] {
+        let too_much = pay(0, 1, amount, 1);
+        assert_eq!(pool.restore(too_much.id(), too_much, 0), Err(PoolError::Unaffordable));
+        assert_eq!(pool.len(), 3);
+    }
+
+    let filler = pay(0, 1, 299, 1);
+    assert_eq!(pool.restore(filler.id(), filler, 0), Ok(()));
+    assert_eq!(pool.best(10), [first, filler, later[0]]);
+    assert_eq!(pool.take_evicted(), [later[1].id()]);
+}
+
+#[test]
+fn next_nonce_is_the_first_gap() {
+    let state = state(&[(0, 1_000, 0)]);
+    let transactions: Vec<_> = (0..9).map(|nonce| pay(0, nonce, 1, 1)).collect();
+    for gap in 0..9 {
+        let mut with_gap = transactions.clone();
+        with_gap.remove(gap);
+        let pool = pool(10, &state, &with_gap);
+
+        assert_eq!(pool.next_nonce(&keys(0).account_id()), gap as u64);
+        assert_eq!(pool.best_len(10), gap);
+    }
+}
+
+#[test]
 fn replacement_needs_a_higher_fee() {
     let state = state(&[(0, u64::MAX, 0)]);
     let mut pool = Mempool::new(state.clone());
@@ -302,6 +334,7 @@ proptest! {
             prop_assert!(model.pending.iter().all(|(transaction, _, _)| pool.get(&transaction.id()) == Some(transaction)));
             let best = pool.best(usize::MAX);
             prop_assert_eq!(&best, &model.best(&state));
+            prop_assert_eq!(pool.best_len(usize::MAX), best.len());
             // All of them can be executed in this order, and the balances cover all pending transactions.
             let mut execution = crate::chain::validate::Execution::new(&state);
             for transaction in &best {
