@@ -167,7 +167,7 @@ fn state_of_a_run_has_layers_without_cycles() {
 }
 
 /// The modules of the state machine. Each uses the internals of those before it only.
-const PROTO: [&str; 33] = [
+const PROTO: [&str; 34] = [
     "limits",
     "block_details",
     "time",
@@ -193,6 +193,7 @@ const PROTO: [&str; 33] = [
     "discovery",
     "traversal",
     "storage",
+    "read_retries",
     "report",
     "miner",
     "payments",

@@ -292,7 +292,8 @@ pub enum Input {
     Stored(Vec<BlockId>),
     /// The store could not write blocks, with an error message. The node continues in memory and warns.
     StoreFailed(String),
-    /// The store could not read a block, with an error message. Its `Loaded` holds `None`.
+    /// The store could not read a block, with an error message. It comes before the `Loaded` that holds `None` for the block,
+    /// which the node reads again later.
     ReadFailed(String),
     /// The driver knows that it will find the block of the last [`Output::Mine`] at this time, as a simulation does. From then on, the
     /// node selects transactions only shortly before such a time.

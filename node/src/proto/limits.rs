@@ -307,6 +307,8 @@ pub(crate) const SEARCHED_BLOCKS: usize = if cfg!(test) { 40 } else { 10_000 };
 pub(crate) const SEARCHED_PAYMENTS: usize = if cfg!(test) { 600 } else { 250_000 };
 /// Payments in the mempool that a node follows only to report them. A dashboard shows far fewer.
 pub const FOLLOWED_PAYMENTS: usize = 2_000;
+/// Followed payments with the same payer and nonce, unless a user submits more. Each new one updates all the others.
+pub(super) const FOLLOWED_RIVALS: usize = 32;
 /// Followed payments that are not kept, with those of dropped blocks: two full blocks of the lab chain, about 8 MB.
 pub const RETURNED_PAYMENTS: usize = 20_000;
 /// Records of payments that have lost against a rival or were reversed. The oldest ones of other accounts are removed first.
@@ -453,7 +455,7 @@ pub(super) const COLLECTED_BLOCKS: usize = 4_096;
 pub(super) const COLLECTED_BYTES: usize = 1 << 20;
 /// How long it collects them at most. After a crash, it downloads these blocks again.
 pub(super) const COLLECTED_TIME: Duration = Duration::from_millis(500);
-/// Pause before a failed write to the store is repeated.
+/// Pause before a failed read or write of the store is repeated.
 pub const STORE_RETRY: Duration = Duration::from_secs(5);
 /// A synchronized node counts as such until it is more blocks behind than this. Short delays and forks are common.
 pub const STEADY_LAG: u64 = 2;

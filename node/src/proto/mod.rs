@@ -39,6 +39,7 @@ mod peer_data;
 mod peers;
 mod protocols;
 mod pushers;
+mod read_retries;
 mod readings;
 mod realm;
 mod reason;

@@ -11,7 +11,6 @@ use super::timers::Timer;
 use super::{Event, Failure, Output, Time};
 use crate::chain::{Block, BlockId, Ledger, PaymentChanges, Snapshot, Tip};
 use crate::store::{Batch, ProtocolChanges};
-use crate::util::LogThrottle;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
@@ -42,7 +41,6 @@ pub(super) struct Storage {
     pub(super) waits_for_retry: bool,
     /// The last error, if nothing was stored since.
     error: Option<String>,
-    read_errors: LogThrottle,
 }
 
 impl Storage {
@@ -151,13 +149,6 @@ impl Storage {
         }
     }
 
-    /// A stored block cannot be read. It is requested from peers if the ledger needs it.
-    pub(super) fn on_read_failed(&mut self, cx: &mut Context, error: &str) {
-        if let Some(more) = self.read_errors.check(cx.now) {
-            cx.warn(format!("cannot read a stored block{more}: {error}"));
-        }
-    }
-
     pub(super) fn on_retry_timer(&mut self, cx: &mut Context, ledger: &Ledger) {
         if std::mem::take(&mut self.waits_for_retry) {
             self.store_unconfirmed(cx, ledger);
@@ -184,7 +175,7 @@ impl Storage {
             blocks,
             tip: ledger.tip().id,
             state: ledger.state().clone(),
-            first_block: ledger.first_kept_block(),
+            first_block: ledger.first_unpruned_block(),
             snapshot: ledger.snapshot().map(|(tip, state)| Snapshot { id: tip.id, state: state.clone() }),
             payments: std::mem::take(&mut self.payments),
             finalized: ledger.final_block().map(|block| block.id),

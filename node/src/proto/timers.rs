@@ -102,6 +102,8 @@ pub(super) enum Timer {
     Share,
     /// Stores the blocks that a catch-up has collected.
     Store,
+    /// Reads the blocks again that the store has failed to read.
+    ReadRetry,
 }
 
 #[derive(Default)]

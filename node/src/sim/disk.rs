@@ -2,11 +2,12 @@
 
 use super::host::{Context, Host};
 use super::queue::SimEvent;
-use crate::chain::BlockId;
+use crate::chain::{Block, BlockId};
 use crate::proto::Input;
 use crate::store::{Batch, StoreError, WriteQueue};
 use std::collections::VecDeque;
 use std::path::PathBuf;
+use std::sync::Arc;
 use std::time::Duration;
 
 #[derive(Default)]
@@ -68,11 +69,18 @@ impl Host {
                     }
                 }
                 DiskRequest::Load(request, ids) => {
-                    let blocks = ids.into_iter().map(|id| (id, self.store.block(&id).ok().flatten())).collect();
+                    let blocks = ids.into_iter().map(|id| (id, self.read_block(&id, answers))).collect();
                     answers.push_back(Input::Loaded { request, blocks });
                 }
             }
         }
+    }
+
+    fn read_block(&self, id: &BlockId, answers: &mut VecDeque<Input>) -> Option<Arc<Block>> {
+        self.store.block(id).unwrap_or_else(|error| {
+            answers.push_back(Input::ReadFailed(error.to_string()));
+            None
+        })
     }
 
     fn commit(&mut self) -> Option<Input> {

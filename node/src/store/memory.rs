@@ -62,7 +62,8 @@ impl Store for MemoryStore {
     }
 
     fn commit(&mut self, batch: &Batch) -> Result<(), StoreError> {
-        self.headers.extend(batch.headers.iter().map(|header| (header.id(), *header)));
+        let headers = batch.headers.iter().map(|header| (header.id(), *header));
+        self.headers.extend(headers.filter(|(id, _)| !self.blocks.contains_key(id)));
         for block in &batch.blocks {
             let id = block.id();
             self.headers.remove(&id);

@@ -55,7 +55,7 @@ pub(crate) mod fixture;
 /// Blocks and a state to store in one transaction.
 #[derive(Clone)]
 pub struct Batch {
-    /// Headers of validated blocks that are not stored, parents first.
+    /// Headers of validated blocks that come without their bodies, parents first. The store may have some of them already.
     pub headers: Vec<Header>,
     /// Validated blocks, parents first.
     pub blocks: Vec<Arc<Block>>,

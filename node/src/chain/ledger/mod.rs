@@ -45,6 +45,7 @@ use bodies::Bodies;
 use branches::Paths;
 use fork_choice::ForkChoice;
 use requests::Requests;
+pub(crate) use snapshot::Jump;
 use snapshot::States;
 use std::cmp::Reverse;
 use std::collections::{BTreeSet, VecDeque};
@@ -184,6 +185,8 @@ pub struct Ledger {
     offered: Range<Index>,
     /// All blocks of the main chain from this height on are in memory or in the store, except for `lost` ones.
     first_block: u64,
+    /// What `first_block` was before a jump to a snapshot, for as long as the store keeps the blocks from there on.
+    first_block_before_jump: Option<u64>,
     /// Validated blocks that the store should have, but doesn't.
     lost: BTreeSet<Index>,
     /// Limit of headers of blocks that are not validated.
@@ -224,6 +227,7 @@ impl Ledger {
             job: None,
             offered: 0..0,
             first_block: 1,
+            first_block_before_jump: None,
             lost: BTreeSet::new(),
             header_limit: UNVALIDATED_HEADERS,
             exempt_height: 0,

@@ -1,7 +1,7 @@
 //! Offers states of recent blocks to peers, starts from a downloaded one, and tracks older blocks that are missing.
 
 use super::tree::{Chain, GENESIS, Index, Tree};
-use super::{Ledger, Replay, Tip};
+use super::{Ledger, Reorg, Replay, Tip};
 use crate::chain::limits::{
     CHECKPOINTS_PER_OCTAVE, RECENT_STATES, RECENT_TRANSACTIONS, SNAPSHOT_DEPTH, SNAPSHOT_HEADERS, SNAPSHOT_INTERVAL, SNAPSHOTS,
     UNVALIDATED_HEADERS,
@@ -14,6 +14,12 @@ use std::ops::Range;
 fn snapshot_height(height: u64) -> Option<u64> {
     let highest = height.checked_sub(SNAPSHOT_DEPTH)?;
     Some(highest - highest % SNAPSHOT_INTERVAL).filter(|height| *height > 0)
+}
+
+/// A move of the tip to the block of a snapshot.
+pub(crate) struct Jump {
+    /// Set if the main chain lost blocks.
+    pub(crate) reorg: Option<Reorg>,
 }
 
 impl Ledger {
@@ -67,13 +73,22 @@ impl Ledger {
     /// [downloaded later](Ledger::missing_history): the store removes those that it has. Returns false if the state does not belong
     /// to the block, if the block's branch is not better than the main chain, or if that would skip a block that is to become final.
     pub fn start_from(&mut self, id: &BlockId, state: State) -> bool {
-        let Some(index) = self.tree.find(id) else { return false };
+        let has_jumped = self.jump_to(id, state).is_some();
+        self.finish_jump();
+        has_jumped
+    }
+
+    /// [`Ledger::start_from`], except that the store keeps its blocks until [`Ledger::finish_jump`], so that those of a dropped branch
+    /// can still be read. If the node stops before that, it takes the skipped blocks for lost ones, and fetches them.
+    pub(crate) fn jump_to(&mut self, id: &BlockId, state: State) -> Option<Jump> {
+        let index = self.tree.find(id)?;
         let entry = self.tree.get(index);
         if !self.may_start_from(index) || entry.header.state_root != state.root() {
-            return false;
+            return None;
         }
+
         let height = entry.header.height;
-        self.main.set_last(&self.tree, index);
+        let (fork, removed) = self.main.set_last(&self.tree, index);
         let skipped: Vec<Index> = self.main.from(1).iter().copied().filter(|index| !self.tree.get(*index).validated).collect();
         for index in skipped {
             self.tree.update(index, |entry| entry.validated = true);
@@ -84,9 +99,23 @@ impl Ledger {
         self.states = States::new(genesis.unwrap_or_else(|| state.clone()));
         self.states.insert(index, state.clone(), 0);
         (self.state, self.replay, self.job) = (state, Replay::default(), None);
+        self.first_block_before_jump = Some(self.first_unpruned_block());
         self.first_block = height + 1;
         self.paths.drop_hopeless(&self.tree, &self.threshold());
-        true
+        Some(Jump { reorg: self.describe_reorg(fork, &removed) })
+    }
+
+    /// Lets the store remove the blocks from before a [jump](Ledger::jump_to), if there was one.
+    pub(crate) fn finish_jump(&mut self) {
+        if self.first_block_before_jump.take().is_some() {
+            // The store also removes the old blocks that have arrived since the jump, unless they have lowered the first one.
+            self.forget_blocks(1..self.first_block);
+        }
+    }
+
+    /// The height below which the store may remove the blocks of all branches.
+    pub(crate) fn first_unpruned_block(&self) -> u64 {
+        self.first_block_before_jump.map_or(self.first_block, |before| before.min(self.first_block))
     }
 
     /// The node has all blocks of the main chain from this height on.

@@ -46,6 +46,11 @@ impl Ledger {
             self.lost.insert(index);
             return self.tree.update(index, |entry| entry.stored = false);
         }
+        if !self.tree.get(index).stored {
+            // A peer can send thousands of wrong bodies, and the search below visits every later header.
+            return;
+        }
+
         // Without its body the block may be pruned, and its descendants with it.
         for index in self.tree.with_descendants(index) {
             self.tree.update(index, |entry| entry.stored = false);
@@ -57,6 +62,15 @@ impl Ledger {
         let entry = self.tree.find(id).map(|index| self.tree.get(index));
         if entry.is_some_and(|entry| entry.stored && !entry.in_memory) {
             self.forget_body(id);
+        }
+    }
+
+    /// The store has returned a block that it couldn't read before.
+    pub(crate) fn note_readable(&mut self, id: &BlockId) {
+        if self.tree.find(id).is_some_and(|index| self.lost.contains(&index)) {
+            self.stored(id);
+            // The replay may have been planned because this block couldn't be undone.
+            self.replay = Replay::default();
         }
     }
 
@@ -214,24 +228,28 @@ impl Ledger {
 
     pub(super) fn move_tip(&mut self, index: Index, state: State) -> Connected {
         self.state = state;
-        let old_tip = self.tip().id;
         let (fork, removed) = self.main.set_last(&self.tree, index);
         self.paths.drop_hopeless(&self.tree, &self.threshold());
-        let bodies = |indices: &[Index]| indices.iter().filter_map(|index| self.bodies.get(*index).cloned()).collect();
-        let reorg = (!removed.is_empty()).then(|| Reorg {
+        Connected::Tip { connected: self.bodies_of(self.main.from(fork + 1)), reorg: self.describe_reorg(fork, &removed) }
+    }
+
+    /// The reorg in which the main chain has lost the blocks `removed`, above the height `fork`. `None` if it has lost none.
+    pub(super) fn describe_reorg(&self, fork: u64, removed: &[Index]) -> Option<Reorg> {
+        let old_tip = self.tree.get(*removed.last()?).id;
+        let entries = removed.iter().map(|index| self.tree.get(*index));
+        Some(Reorg {
             fork: self.at_height(fork).unwrap_or_default(),
             fork_height: fork,
-            disconnected: bodies(&removed),
-            missing: removed
-                .iter()
-                .map(|index| self.tree.get(*index))
-                .filter(|entry| !entry.in_memory)
-                .map(|entry| entry.id)
-                .collect(),
+            disconnected: self.bodies_of(removed),
+            missing: entries.filter(|entry| !entry.in_memory).map(|entry| entry.id).collect(),
             old_tip,
             depth: removed.len() as u64,
-        });
-        Connected::Tip { connected: bodies(self.main.from(fork + 1)), reorg }
+        })
+    }
+
+    /// The bodies of these blocks, as far as they are in memory.
+    fn bodies_of(&self, blocks: &[Index]) -> Vec<Arc<Block>> {
+        blocks.iter().filter_map(|index| self.bodies.get(*index).cloned()).collect()
     }
 
     fn reject(&mut self, index: Index, error: &BlockError) {

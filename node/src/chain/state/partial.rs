@@ -68,6 +68,10 @@ impl PartialState {
         self.missing.keys()
     }
 
+    pub(crate) fn is_missing(&self, prefix: &Prefix) -> bool {
+        self.missing.contains_key(prefix)
+    }
+
     /// The known part of the state in millionths. Accounts are spread evenly over the prefixes.
     pub fn millionths(&self) -> u32 {
         let share = |prefix: &Prefix| 1_000_000u64 >> (4 * u32::from(prefix.digits)).min(63);

@@ -4,7 +4,7 @@ use super::earlier::report_downloaded;
 use super::review::{Spending, Spent};
 use super::{Payments, is_own, new_payment};
 use crate::chain::limits::LOAD_BATCH;
-use crate::chain::{Block, BlockId, Ledger, Mempool, PaymentStatus, Reorg, Transaction, Transfer, TxId};
+use crate::chain::{Block, BlockId, Ledger, Mempool, PaymentStatus, Reorg, Transaction, Transfer, TxId, transaction_root};
 use crate::proto::Output;
 use crate::proto::context::Context;
 use crate::shared_sort::SharedSort;
@@ -37,10 +37,12 @@ impl Payments {
         if let Some(reorg) = reorg
             && (!reorg.missing.is_empty() || (connected.len() as u64) < ledger.tip().height - reorg.fork_height)
         {
-            self.reorgs.begin(reorg.old_tip);
             // The dropped blocks come first, because the new ones decide what becomes of their payments.
-            self.unread.extend(&reorg.missing);
+            self.add_unread(ledger, &mut reorg.missing.iter().copied());
             self.read_main_chain(cx, ledger, reorg.fork_height + 1);
+            if self.loading.is_some() {
+                self.reorgs.begin(reorg.old_tip);
+            }
         }
         let returned = self.update(cx, ledger, mempool, connected, reorg.map_or(&[], |reorg| &reorg.disconnected));
 
@@ -55,20 +57,27 @@ impl Payments {
         returned
     }
 
-    /// Blocks were read from the store. Returns the same as [`Payments::on_new_tip`].
+    /// Blocks were read from the store. `has_failed`: a block that is missing may still exist.
+    ///
+    /// Returns the transactions that came back to the mempool, which have to be announced.
     pub(crate) fn on_loaded(
         &mut self,
         cx: &mut Context,
         ledger: &Ledger,
         mempool: &mut Mempool,
         blocks: Vec<(BlockId, Option<Arc<Block>>)>,
+        has_failed: bool,
     ) -> Vec<TxId> {
+        // A block that waits for a full disk is only in memory.
+        let blocks: Vec<_> = blocks.into_iter().map(|(id, block)| (id, block.or_else(|| ledger.body(&id)))).collect();
         self.lost_rewards.on_loaded(cx, &blocks);
+
+        if has_failed {
+            self.unreadable.extend(blocks.iter().filter(|(_, block)| block.is_none()).map(|(id, _)| *id));
+        }
         self.loading = None;
         self.load_unread(cx);
-        if self.loading.is_none() {
-            self.reorgs.finish_all();
-        }
+        self.finish_reorgs_if_read();
 
         let is_main = |block: &Arc<Block>| ledger.at_height(block.header.height) == Some(block.id());
         let (mut main, dropped): (Vec<_>, Vec<_>) = blocks.into_iter().filter_map(|(_, block)| block).partition(is_main);
@@ -93,6 +102,12 @@ impl Payments {
         if spent.is_empty() { Vec::new() } else { self.review(cx, ledger, mempool, &spent, false) }
     }
 
+    /// The store has recovered from failed reads, at least in part.
+    pub(crate) fn read_again(&mut self, cx: &mut Context) {
+        self.unread.extend(self.unreadable.drain(..));
+        self.load_unread(cx);
+    }
+
     /// Reads the blocks of the reorgs that an earlier run didn't finish.
     pub(super) fn resume_reorgs(&mut self, cx: &mut Context, ledger: &Ledger) {
         for mut id in self.reorgs.old_tips().to_vec() {
@@ -102,20 +117,31 @@ impl Payments {
                 id = header.parent;
             }
 
-            self.unread.extend(dropped.iter().rev());
+            self.add_unread(ledger, &mut dropped.into_iter().rev());
             if let Some(fork) = ledger.header(&id) {
                 self.read_main_chain(cx, ledger, fork.height + 1);
             }
         }
-        if self.loading.is_none() {
+        self.finish_reorgs_if_read();
+    }
+
+    fn finish_reorgs_if_read(&mut self) {
+        if self.loading.is_none() && self.unreadable.is_empty() {
             self.reorgs.finish_all();
         }
     }
 
     /// Reviews the stored blocks of the main chain from a height on.
     pub(super) fn read_main_chain(&mut self, cx: &mut Context, ledger: &Ledger, from: u64) {
-        self.unread.extend((from..=ledger.tip().height).filter_map(|height| ledger.at_height(height)));
+        let heights = from.max(ledger.first_kept_block())..=ledger.tip().height;
+        self.add_unread(ledger, &mut heights.filter_map(|height| ledger.at_height(height)));
         self.load_unread(cx);
+    }
+
+    /// Queues the blocks that have transactions.
+    fn add_unread(&mut self, ledger: &Ledger, ids: &mut dyn Iterator<Item = BlockId>) {
+        let no_transactions = transaction_root(&[]);
+        self.unread.extend(ids.filter(|id| ledger.header(id).is_some_and(|header| header.tx_root != no_transactions)));
     }
 
     /// Reads a few blocks at a time, because a deep reorg drops more than fit into memory.

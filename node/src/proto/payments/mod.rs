@@ -23,7 +23,8 @@ mod rewards;
 
 use super::context::Context;
 use super::limits::{
-    EARLIER_PAYMENTS, FOLLOWED_PAYMENTS, KEPT_PAYMENTS, REANNOUNCED, REANNOUNCEMENT, RETURNED_PAYMENTS, REVERSAL_WARNING,
+    EARLIER_PAYMENTS, FOLLOWED_PAYMENTS, FOLLOWED_RIVALS, KEPT_PAYMENTS, REANNOUNCED, REANNOUNCEMENT, RETURNED_PAYMENTS,
+    REVERSAL_WARNING,
 };
 use super::timers::Timer;
 use super::{Event, Failure, SubmitError, Time};
@@ -94,6 +95,8 @@ pub(super) struct Payments {
     unread: VecDeque<BlockId>,
     /// The request with which some of them are read from the store.
     pub(super) loading: Option<u64>,
+    /// The unread blocks that the store has failed to read. While there are any, the reorgs stay unfinished, and nothing is pruned.
+    unreadable: Vec<BlockId>,
     pub(super) reorgs: UnfinishedReorgs,
     pub(super) earlier: EarlierPayments,
     lost_rewards: LostRewards,
@@ -214,7 +217,8 @@ impl Payments {
         } else {
             mempool.insert_known(id, transaction, cx.now.as_millis())?;
         }
-        if let Some(replaced) = &replaced {
+        let has_room = origin == Origin::User || self.with_nonce(&transaction.transfer).count() < FOLLOWED_RIVALS;
+        if has_room && let Some(replaced) = &replaced {
             self.follow_new(cx, replaced, PaymentStatus::Pending);
         }
         let is_kept = origin == Origin::User;
@@ -224,7 +228,7 @@ impl Payments {
             payment.status = review::waiting(&payment);
         }
         let is_wanted = is_own(cx, &payment) || cx.config.reports_transfers;
-        if is_stored(&payment) || is_wanted && self.unkept() < FOLLOWED_PAYMENTS {
+        if is_stored(&payment) || is_wanted && has_room && self.unkept() < FOLLOWED_PAYMENTS {
             self.follow(id, payment, cx.now);
             self.record(cx, id, &payment);
         }

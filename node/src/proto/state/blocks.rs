@@ -31,20 +31,24 @@ impl State {
     }
 
     pub(super) fn on_state_part(&mut self, connection: ConnectionId, message: &Message) {
-        if self.sync.on_state_part(&mut self.cx, &mut self.peers, connection, message) {
-            self.on_snapshot();
+        if let Some(jump) = self.sync.on_state_part(&mut self.cx, &mut self.peers, connection, message) {
+            self.on_snapshot(jump.reorg.as_ref());
         }
     }
 
     /// The node starts from a downloaded state.
-    fn on_snapshot(&mut self) {
-        let Self { cx, peers, sync, .. } = self;
-        self.payments.on_new_tip(cx, &sync.ledger, &mut self.mempool, &[], None, false);
-        self.storage.payments.extend(self.payments.take_changes());
-        self.report.on_snapshot(cx, &sync.ledger);
-        self.storage.store_snapshot(cx, &sync.ledger);
-        sync.advance(cx);
-        sync.schedule(cx, peers);
+    fn on_snapshot(&mut self, reorg: Option<&Reorg>) {
+        self.report_reorg(reorg);
+        self.report.on_snapshot(&mut self.cx, &self.sync.ledger);
+        let returned = self.payments.on_new_tip(&mut self.cx, &self.sync.ledger, &mut self.mempool, &[], reorg, false);
+
+        self.prune_history();
+        self.hand_over_payments();
+        self.storage.store_snapshot(&mut self.cx, &self.sync.ledger);
+
+        self.on_returned(&returned);
+        self.sync.advance(&mut self.cx);
+        self.sync.schedule(&mut self.cx, &mut self.peers);
         self.run_miner(Miner::on_new_tip);
     }
 
@@ -59,9 +63,12 @@ impl State {
 
     /// Waits for unfinished reorgs, because the store would remove their dropped blocks too.
     fn prune_history(&mut self) {
-        if let Some(keep) = self.cx.config.sync.keep_blocks
-            && self.payments.reorgs.old_tips().is_empty()
-        {
+        if !self.payments.reorgs.old_tips().is_empty() {
+            return;
+        }
+
+        self.sync.ledger.finish_jump();
+        if let Some(keep) = self.cx.config.sync.keep_blocks {
             self.sync.ledger.prune_history(keep);
         }
     }
@@ -87,23 +94,27 @@ impl State {
     }
 
     fn report_new_tip(&mut self, connected: &[Arc<Block>], reorg: Option<&Reorg>, is_recent: bool) {
-        let cx = &mut self.cx;
-        let ledger = &self.sync.ledger;
-        let reports_all = cx.config.reports_transfers && is_recent;
+        let reports_all = self.cx.config.reports_transfers && is_recent;
         for block in connected {
-            let is_own = self.miner.report_own(cx, ledger, block);
+            let is_own = self.miner.report_own(&mut self.cx, &self.sync.ledger, block);
             if is_own || reports_all {
-                report_transfers(cx, block);
+                report_transfers(&mut self.cx, block);
             }
         }
+        self.report_reorg(reorg);
 
-        if let Some(&Reorg { depth, fork_height, old_tip, .. }) = reorg {
-            cx.event(Event::Reorg { depth, fork_height, old_tip, new_tip: ledger.tip().id });
-        }
+        let cx = &mut self.cx;
+        let ledger = &self.sync.ledger;
         let disconnected = reorg.map_or(&[][..], |reorg| &reorg.disconnected);
         self.report.on_new_tip(cx, ledger, connected, disconnected);
         if is_recent {
             report_balances(cx, ledger, &self.peers);
+        }
+    }
+
+    fn report_reorg(&mut self, reorg: Option<&Reorg>) {
+        if let Some(&Reorg { depth, fork_height, old_tip, .. }) = reorg {
+            self.cx.event(Event::Reorg { depth, fork_height, old_tip, new_tip: self.sync.ledger.tip().id });
         }
     }
 
@@ -127,14 +138,28 @@ impl State {
 
     /// Stores blocks, and in the same transaction what has changed about payments.
     pub(super) fn store(&mut self, blocks: &[Arc<Block>]) {
+        self.hand_over_payments();
+        self.storage.store(&mut self.cx, &self.sync.ledger, blocks);
+    }
+
+    /// Adds what has changed about payments to the next batch.
+    fn hand_over_payments(&mut self) {
         self.storage.payments.extend(self.payments.take_changes());
         self.payments.reorgs.save(&mut self.storage.protocols);
-        self.storage.store(&mut self.cx, &self.sync.ledger, blocks);
     }
 
     /// Passes blocks from the store to the component that has asked for them.
     pub(super) fn on_loaded(&mut self, request: u64, blocks: Vec<(BlockId, Option<Arc<Block>>)>) {
         let Self { cx, peers, sync, mempool, .. } = self;
+        let has_failed = self.read_retries.note_answer(cx, &blocks);
+        if self.read_retries.loading == Some(request) {
+            if self.read_retries.on_loaded(cx, &mut sync.ledger, &blocks, has_failed) {
+                self.payments.read_again(cx);
+                sync.advance(cx);
+                sync.schedule(cx, peers);
+            }
+            return;
+        }
         if sync.loading == Some(request) {
             return sync.on_loaded(cx, peers, blocks);
         }
@@ -143,8 +168,12 @@ impl State {
             sync.ledger.note_unreadable(id);
         }
         if self.payments.loading == Some(request) {
-            let returned = self.payments.on_loaded(cx, &sync.ledger, mempool, blocks);
+            let returned = self.payments.on_loaded(cx, &sync.ledger, mempool, blocks, has_failed);
             self.on_returned(&returned);
+            if self.payments.has_changes() {
+                // A reorg may have finished, and the batch that says so can remove its blocks.
+                self.prune_history();
+            }
         } else if self.payments.earlier.loading == Some(request) {
             self.payments.earlier.on_loaded(cx, &sync.ledger, &blocks);
         } else {

@@ -27,6 +27,7 @@ use super::miner::{Conditions, Miner};
 use super::payments::Payments;
 use super::peers::Peers;
 use super::protocols::Protocols;
+use super::read_retries::ReadRetries;
 use super::relay::Relay;
 use super::report::{Report, check_clock, list_addresses, report_next_block, set_report_timer};
 use super::storage::Storage;
@@ -59,6 +60,7 @@ pub struct State {
     decisions: Decisions,
     miner: Miner,
     storage: Storage,
+    read_retries: ReadRetries,
     report: Report,
     /// When [`State::maintain`] last did something.
     maintained: Time,
@@ -83,6 +85,7 @@ impl State {
             decisions: Decisions::new(&ledger),
             miner: Miner::default(),
             storage: Storage::default(),
+            read_retries: ReadRetries::default(),
             report: Report::new(&ledger, now),
             maintained: now,
             saved_bans: Vec::new(),
@@ -324,7 +327,7 @@ impl State {
             }
             Input::Confirmed(change) => self.storage.on_durable(cx, change),
             Input::StoreFailed(error) => self.storage.on_store_failed(cx, &error),
-            Input::ReadFailed(error) => self.storage.on_read_failed(cx, &error),
+            Input::ReadFailed(error) => self.read_retries.on_read_failed(cx, &error),
         }
     }
 
@@ -371,6 +374,7 @@ impl State {
             Timer::FetchPublished => self.protocols.on_fetch_timer(cx, peers),
             Timer::Store => self.store(&[]),
             Timer::StoreRetry => self.storage.on_retry_timer(cx, &self.sync.ledger),
+            Timer::ReadRetry => self.read_retries.on_timer(cx),
             Timer::Report(counters) => {
                 self.report_counters(counters);
                 set_report_timer(&mut self.cx, counters);

@@ -2,7 +2,7 @@
 //! Older blocks follow while nothing else is missing.
 
 use super::Synchronizer;
-use crate::chain::{BlockId, Hash256, PartialState, Prefix, StatePart, Tip};
+use crate::chain::{BlockId, Hash256, Jump, PartialState, Prefix, StatePart, Tip};
 use crate::proto::context::Context;
 use crate::proto::limits::{
     ANSWER_TIMEOUT, EXPECTED_BODY, HISTORY_BLOCKS, HISTORY_BYTES, LONGEST_ANSWER_TIMEOUT, STATE_PART_TIMEOUT,
@@ -139,19 +139,23 @@ impl Synchronizer {
         self.schedule(cx, peers);
     }
 
-    /// A part of a state arrived. Returns true if it was the last one, so that the node has a new tip.
+    /// A part of a state arrived. If it was the last one, the tip jumps to the block of that state.
     pub(crate) fn on_state_part(
         &mut self,
         cx: &mut Context,
         peers: &mut Peers,
         connection: ConnectionId,
         message: &Message,
-    ) -> bool {
-        let Message::StatePart { block, prefix, children, accounts } = message else { return false };
-        let Some(download) = self.state_download.as_mut().filter(|download| download.block.id == *block) else { return false };
+    ) -> Option<Jump> {
+        let Message::StatePart { block, prefix, children, accounts } = message else { return None };
+        let download = self.state_download.as_mut().filter(|download| download.block.id == *block)?;
         if download.requests.get(prefix).is_some_and(|(from, _)| *from == connection) {
             download.requests.remove(prefix);
+        } else if !download.state.is_missing(prefix) {
+            // If this counted as progress, a peer could keep the node waiting for a state that it never sends.
+            return None;
         }
+
         let part = match children.is_empty() {
             true => StatePart::Accounts(accounts.iter().map(|entry| (entry.id, entry.account)).collect()),
             false => StatePart::Children(children.clone()),
@@ -160,7 +164,7 @@ impl Synchronizer {
             download.excluded.insert(connection);
             peers.penalize(cx, connection, Misbehavior::InvalidState);
             self.schedule(cx, peers);
-            return false;
+            return None;
         }
         if let Some(peer) = peers.get_mut(&connection) {
             peer.note_answer(cx.now);
@@ -169,22 +173,20 @@ impl Synchronizer {
         self.last_progress = cx.now;
         let is_complete = download.state.missing().next().is_none();
         if is_complete && let Some(download) = self.state_download.take() {
-            let started = download.state.finish().is_some_and(|state| self.ledger.start_from(&download.block.id, state));
-            if started {
-                self.end_snapshot();
-            }
-            return started;
+            let jump = self.ledger.jump_to(&download.block.id, download.state.finish()?)?;
+            self.end_snapshot();
+            return Some(jump);
         }
         self.schedule(cx, peers);
-        false
+        None
     }
 
-    /// A peer does not have a snapshot. Returns false if it was not requested.
+    /// A peer does not have a snapshot. Returns false if that is no news, or if it was not requested.
     pub(super) fn on_missing_snapshot(&mut self, connection: ConnectionId, id: &BlockId) -> bool {
         let Some(download) = self.state_download.as_mut().filter(|download| download.block.id == *id) else { return false };
+        let had_requests = download.requested_from(connection) > 0;
         download.requests.retain(|_, (from, _)| *from != connection);
-        download.excluded.insert(connection);
-        true
+        download.excluded.insert(connection) || had_requests
     }
 
     pub(super) fn release_state_requests(&mut self, connection: ConnectionId) {

@@ -3,7 +3,7 @@
 use super::*;
 use crate::chain::limits::POOL_EXPIRY_MS;
 use crate::chain::{ChainId, Mempool, PaymentStatus, PoolError, Rival, Transfer};
-use crate::proto::limits::{KEPT_CONFIRMATIONS, KEPT_PAYMENTS};
+use crate::proto::limits::{FOLLOWED_RIVALS, KEPT_CONFIRMATIONS, KEPT_PAYMENTS};
 use crate::proto::payments::{Origin, Payments};
 use crate::testing::chain::keys;
 use PaymentStatus::{Conflict, Pending, Queued, Replaced, Returned, Reversed, Unaffordable};
@@ -288,4 +288,30 @@ fn full_store_refuses_new_payments_but_no_replacement() {
     (0..KEPT_PAYMENTS).for_each(|number| submit(number, 1).unwrap());
     assert_eq!(submit(KEPT_PAYMENTS, 9), Err(SubmitError::TooManyKept));
     assert_eq!(submit(0, 9), Ok(()));
+}
+
+#[test]
+fn unaffordable_payment_that_fills_a_gap_evicts_nothing() {
+    let (mut test, _) = start();
+    let later = pay(0, 1, 5, 1);
+    test.submit(later).unwrap();
+
+    test.complete_handshake(1);
+    test.receive(1, Message::Transactions { transactions: vec![pay(0, 0, ALL, 1)] });
+    assert_eq!(test.node.mempool().transactions().collect::<Vec<_>>(), [&later]);
+}
+
+#[test]
+fn peer_cannot_make_the_node_follow_ever_more_rivals() {
+    let (mut test, _) = start();
+    let mut fee = 1;
+    for _ in 0..FOLLOWED_RIVALS + 2 {
+        test.relay_from_peer(transfer(0, test.node.id().account(), 0, 1, fee));
+        fee = Mempool::replacement_fee(fee);
+    }
+    assert_eq!(test.node.payments().count(), FOLLOWED_RIVALS);
+
+    let own = pay(0, 0, 1, fee);
+    test.submit(own).unwrap();
+    assert!(test.node.payments().any(|(id, payment)| id == own.id() && payment.is_kept));
 }

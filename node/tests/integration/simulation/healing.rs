@@ -2,10 +2,11 @@
 
 use super::snapshot::{height, joining};
 use super::*;
-use rumormill_node::chain::Snapshot;
+use rumormill_node::chain::{Block, BlockId, Snapshot, Stored};
 use rumormill_node::proto::Sync;
-use rumormill_node::store::SharedStore;
+use rumormill_node::store::{SharedStore, StoreError};
 use rumormill_node::testing::chain::{easy_spec, keys as payer, pay};
+use std::sync::atomic::{AtomicBool, Ordering};
 
 fn fixed(peers: &[usize], mines: bool) -> Config {
     Config { discovery: Discovery::FIXED, ..config(peers, mines) }
@@ -165,14 +166,169 @@ fn block_that_is_lost_while_the_node_runs_is_fetched_once_it_is_missed() {
     assert!(is_complete(&store, &chain));
 }
 
+const PAYMENTS: u64 = 6;
+
+/// A branch of 126 blocks after `common`. Most of its payments are too deep to be in memory after a start.
+fn branch_with_payments(common: &Builder) -> Builder {
+    let mut branch = common.clone();
+    for nonce in 0..PAYMENTS {
+        branch.mine(vec![pay(0, nonce, 5, 1)], 2);
+        branch.grow(20, 2);
+    }
+    branch
+}
+
+/// The number of those payments that have reached the mempool of the first node.
+fn returned_payments(net: &Net) -> u64 {
+    net.sim.node(0).unwrap().next_nonce(&payer(0).account_id())
+}
+
+/// A store that fails to read the blocks for which `fails` is true.
+struct Unreliable<F> {
+    inner: SharedStore,
+    fails: F,
+}
+
+impl<F: Fn(&BlockId) -> bool + Send> Store for Unreliable<F> {
+    fn load(&mut self) -> Result<Option<Stored>, StoreError> {
+        self.inner.load()
+    }
+
+    fn block(&self, id: &BlockId) -> Result<Option<Arc<Block>>, StoreError> {
+        if (self.fails)(id) { Err(StoreError::Io("the disk doesn't answer".to_owned())) } else { self.inner.block(id) }
+    }
+
+    fn commit(&mut self, batch: &Batch) -> Result<(), StoreError> {
+        self.inner.commit(batch)
+    }
+}
+
+fn add_unreliable(
+    net: &mut Net,
+    config: Config,
+    batch: &Batch,
+    fails: impl Fn(&BlockId) -> bool + Send + 'static,
+) -> SharedStore {
+    let mut inner = SharedStore::new(Box::new(MemoryStore::new()));
+    inner.commit(batch).unwrap();
+    net.sim.add(config, keys(net.sim.len()), Box::new(Unreliable { inner: inner.clone(), fails })).unwrap();
+    inner
+}
+
+/// Adds a node whose store reads no block until the returned flag is cleared.
+fn add_failing(net: &mut Net, config: Config, batch: &Batch) -> (SharedStore, Arc<AtomicBool>) {
+    let fails = Arc::new(AtomicBool::new(true));
+    let flag = Arc::clone(&fails);
+    (add_unreliable(net, config, batch, move |_| flag.load(Ordering::Relaxed)), fails)
+}
+
+#[test]
+fn payments_of_a_reorg_return_once_their_blocks_can_be_read() {
+    let dropped = branch_with_payments(&chain_of(0));
+    let better = chain_of(300);
+    let mut net = net_after(&better);
+    add_with(&mut net, fixed(&[], false), Some(batch_of(&better)));
+
+    let pruning = Config { sync: Sync { keep_blocks: Some(100), ..Sync::default() }, ..fixed(&[0], false) };
+    let (mut store, fails) = add_failing(&mut net, pruning, &batch_of(&dropped));
+    net.sim.run_for(600 * SECOND);
+    assert_eq!(height(&net.sim, 1), 300);
+    assert_eq!(returned_payments(&net), 0);
+
+    // After a restart, the ledger forgets the headers of a side branch that it can't read.
+    net.sim.kill(1);
+    net.sim.restart(1).unwrap();
+    net.sim.run_for(60 * SECOND);
+
+    fails.store(false, Ordering::Relaxed);
+    net.sim.run_for(30 * SECOND);
+    assert_eq!(returned_payments(&net), PAYMENTS);
+
+    let stored = store.load().unwrap().unwrap();
+    assert!(stored.protocols.is_empty(), "the reorg is finished");
+    assert_eq!(stored.first_block, 129, "pruning goes on");
+}
+
+#[test]
+fn damaged_block_does_not_keep_the_other_payments_from_returning() {
+    let dropped = branch_with_payments(&chain_of(0));
+    let better = chain_of(150);
+    let mut net = net_after(&better);
+    add_with(&mut net, fixed(&[], false), Some(batch_of(&better)));
+
+    let damaged = dropped.blocks[1].id();
+    add_unreliable(&mut net, fixed(&[0], false), &batch_of(&dropped), move |id| *id == damaged);
+    net.sim.run_for(60 * SECOND);
+    assert_eq!(net.sim.node(0).unwrap().mempool().len() as u64, PAYMENTS - 1);
+}
+
+#[test]
+fn only_holder_of_a_chain_serves_it_once_its_disk_works_again() {
+    let chain = chain_of(100);
+    let mut net = net_after(&chain);
+    let (_, fails) = add_failing(&mut net, fixed(&[], false), &batch_of(&chain));
+    net.add(fixed(&[0], false));
+    net.sim.run_for(10 * SECOND);
+    assert_eq!(height(&net.sim, 1), 0);
+
+    fails.store(false, Ordering::Relaxed);
+    assert!(net.sim.run_until(300 * SECOND, SECOND, |sim| height(sim, 1) == 100));
+    assert_eq!(net.sim.node(0).unwrap().ledger().first_block(), 1);
+}
+
+/// A network whose only node has pruned the blocks up to its snapshot at 256, and a store with another branch after block 10.
+fn pruned_peer_and_own_branch() -> (Net, Batch) {
+    let mut better = chain_of(10);
+    let own = batch_of(&branch_with_payments(&better));
+    better.grow(330, 1);
+
+    let mut pruned = batch_of(&better);
+    pruned.headers = pruned.blocks.drain(..256).map(|block| block.header).collect();
+    pruned.first_block = 257;
+    pruned.snapshot = Some(Snapshot { id: better.blocks[256].id(), state: better.fork_at(256).state });
+
+    let mut net = net_after(&better);
+    add_with(&mut net, fixed(&[], false), Some(pruned));
+    (net, own)
+}
+
+#[test]
+fn jump_to_a_snapshot_is_a_reorg_that_returns_its_payments() {
+    let (mut net, own) = pruned_peer_and_own_branch();
+    let first_payment = own.blocks[10].id();
+    let (mut store, fails) = add_failing(&mut net, joining(&[0]), &own);
+    assert!(net.sim.run_until(300 * SECOND, SECOND, |sim| height(sim, 1) == 340));
+    assert_eq!(net.count(|event| matches!(event, Event::Reorg { depth: 126, fork_height: 10, .. })), 1);
+
+    fails.store(false, Ordering::Relaxed);
+    net.sim.run_for(30 * SECOND);
+    assert_eq!(returned_payments(&net), PAYMENTS);
+
+    assert_eq!(store.load().unwrap().unwrap().first_block, 257);
+    assert_eq!(store.block(&first_payment).unwrap(), None, "the branch is removed afterwards");
+}
+
+#[test]
+fn payments_of_a_jump_return_whenever_the_node_is_killed() {
+    for steps in 0..12 {
+        let (mut net, own) = pruned_peer_and_own_branch();
+        add_with(&mut net, joining(&[0]), Some(own));
+        net.sim.set_disk_latency(1, SECOND);
+        assert!(net.sim.run_until(300 * SECOND, SECOND / 10, |sim| height(sim, 1) >= 256));
+
+        net.sim.run_for(steps * SECOND / 3);
+        net.sim.kill(1);
+        net.sim.restart(1).unwrap();
+        net.sim.run_for(300 * SECOND);
+
+        assert_eq!(height(&net.sim, 1), 340, "after {steps} steps");
+        assert_eq!(returned_payments(&net), PAYMENTS, "after {steps} steps");
+    }
+}
+
 #[test]
 fn payments_of_a_deep_reorg_return_whenever_the_node_is_killed() {
-    const PAYMENTS: u64 = 6;
-    let mut dropped = chain_of(0);
-    for nonce in 0..PAYMENTS {
-        dropped.mine(vec![pay(0, nonce, 5, 1)], 2);
-        dropped.grow(20, 2);
-    }
+    let dropped = branch_with_payments(&chain_of(0));
     let better = chain_of(150);
 
     for steps in 0..24 {
@@ -187,7 +343,7 @@ fn payments_of_a_deep_reorg_return_whenever_the_node_is_killed() {
         net.sim.restart(1).unwrap();
         net.sim.run_for(60 * SECOND);
 
-        assert_eq!(net.sim.node(0).unwrap().next_nonce(&payer(0).account_id()), PAYMENTS, "after {steps} steps");
+        assert_eq!(returned_payments(&net), PAYMENTS, "after {steps} steps");
         assert!(store.load().unwrap().unwrap().protocols.is_empty(), "the reorg is finished");
     }
 }
