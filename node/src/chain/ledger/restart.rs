@@ -66,6 +66,14 @@ impl Ledger {
         for index in ledger.main.from(1) {
             ledger.tree.update(*index, |entry| entry.validated = true);
         }
+
+        // A side branch that has lost its first blocks to pruning is forgotten as a whole, because no header may outlast its parent.
+        for index in ledger.tree.beside(&ledger.main) {
+            let parent = ledger.tree.get(ledger.tree.get(index).parent);
+            if !parent.validated && !parent.stored {
+                ledger.tree.update(index, |entry| entry.stored = false);
+            }
+        }
         Ok(ledger.resume(stored))
     }
 
@@ -95,8 +103,10 @@ impl Ledger {
     fn resume(mut self, stored: &Stored) -> Self {
         self.states.insert(self.main.last(), stored.state.clone(), 0);
         (self.state, self.first_block) = (stored.state.clone(), stored.first_block);
+        // After a reorg, the store can still have the snapshot of the dropped branch.
         if let Some(Snapshot { id, state }) = &stored.snapshot
             && let Some(index) = self.tree.find(id)
+            && self.main.contains(&self.tree, index)
             && self.tree.get(index).header.state_root == state.root()
         {
             self.states.insert(index, state.clone(), 0);

@@ -208,3 +208,21 @@ fn final_block_that_an_earlier_release_has_left_is_wanted_back() {
     let ledger = Ledger::restore(easy_spec(), stored).unwrap();
     assert_eq!((ledger.wanted(), ledger.branches().next().map(|branch| branch.tip().id)), (&[left.id()][..], Some(left.id())));
 }
+
+#[test]
+fn side_branch_across_the_first_block_is_forgotten_after_a_restart() {
+    let mut main = Builder::new(easy_spec());
+    main.grow(5, 1);
+    let mut side = main.clone();
+    side.grow(10, 2);
+    main.grow(15, 1);
+
+    let headers = main.blocks[1..].iter().chain(&side.blocks[6..]).map(|block| block.header).collect();
+    let snapshot = Some(Snapshot { id: side.blocks[8].id(), state: side.fork_at(8).state });
+    let stored = Stored { first_block: 10, snapshot, ..Stored::new(headers, main.tip(), main.state.clone()) };
+    let mut ledger = Ledger::restore(easy_spec(), stored).unwrap();
+
+    ledger.prune([]);
+    assert_eq!(ledger.headers(), main.blocks.len());
+    assert_eq!(ledger.heights_with_state().max(), Some(20));
+}
