@@ -2,10 +2,12 @@
 //!
 //! These scenarios are harsher than the others, and cross the nodes' limits. After their faults, the traffic stops and a connected *core*
 //! of the nodes works again. All others stay broken, so that no lucky restart repairs anything. The core then has to keep the
-//! `promises` within [`Trial::healing_time`]. Some trials end with a `flood` of published messages.
+//! `promises` within [`Trial::healing_time`]. In some trials, nodes prune their blocks, or their `disk` fails to read them.
+//! Some end with a `flood` of published messages.
 //!
 //! To repeat one seed: `SEEDS=7..8 cargo test --test integration by_hand_many_networks_heal -- --ignored --nocapture`
 
+mod disk;
 mod flood;
 mod promises;
 mod run;

@@ -1,5 +1,6 @@
 //! What must hold for the core of a network that has healed.
 
+use super::trial::Trial;
 use crate::fuzz::check::{Player, describe_tips};
 use rumormill_node::chain::Transfer;
 use rumormill_node::proto::State;
@@ -28,6 +29,8 @@ pub(super) enum Broken {
 
 pub(super) struct Promises {
     core: Vec<u32>,
+    /// Old blocks may then be gone from all nodes.
+    has_pruning: bool,
     /// The work of the best chain in the core when the faults ended.
     work: u128,
     /// The greatest height then. Later blocks can be on their way to a slow disk.
@@ -39,7 +42,8 @@ pub(super) struct Promises {
 }
 
 impl Promises {
-    pub(super) fn new(player: &Player, core: Vec<u32>, acknowledged: Vec<(u32, Transfer)>) -> Self {
+    pub(super) fn new(player: &Player, trial: &Trial, acknowledged: Vec<(u32, Transfer)>) -> Self {
+        let core: Vec<_> = trial.core.clone().collect();
         let mut pooled = Vec::new();
         let mut work = 0;
         let mut height = 0;
@@ -49,12 +53,17 @@ impl Promises {
             height = height.max(state.ledger().tip().height);
             pooled.extend(state.mempool().transactions().map(|transaction| (node, transaction.transfer)));
         }
-        Self { core, work, height, acknowledged, pooled }
+        Self { core, has_pruning: trial.has_pruning, work, height, acknowledged, pooled }
     }
 
     /// A mempool drops what a reorg makes unaffordable. Only a user's payment comes back if its payer gets coins again.
     pub(super) fn excuse(&mut self, dropped: &[Transfer]) {
         self.pooled.retain(|(_, transfer)| !dropped.contains(transfer));
+    }
+
+    /// A node can't return a payment whose only copy it has pruned.
+    pub(super) fn excuse_pruned(&mut self, pruned: &[Transfer]) {
+        self.acknowledged.retain(|(_, transfer)| !pruned.contains(transfer));
     }
 
     pub(super) fn check_chain(&self, player: &Player) -> Result<(), Broken> {
@@ -94,7 +103,8 @@ impl Promises {
     fn check_stores(&self, player: &Player) -> Result<(), Broken> {
         for &node in &self.core {
             let ledger = state_of(player, node).ledger();
-            for height in 1..=self.height.min(ledger.tip().height) {
+            let first = if self.has_pruning { ledger.first_block() } else { 1 };
+            for height in first..=self.height.min(ledger.tip().height) {
                 if player.store(node).block(&ledger.at_height(height).unwrap()).unwrap().is_none() {
                     return Err(Broken::Store { node, height });
                 }

@@ -1,18 +1,19 @@
 //! Plays the faults of a trial while users pay, and then waits for its core to heal.
 
-use super::flood;
 use super::promises::{Broken, Promises, state_of};
 use super::trial::Trial;
+use super::{disk, flood};
 use crate::fuzz::check::Player;
 use rand::rngs::ChaCha8Rng;
 use rand::{RngExt, SeedableRng};
 use rumormill_node::chain::limits::BODIES_AT_START;
-use rumormill_node::chain::{NodeId, PaymentStatus, Transfer, TxId};
+use rumormill_node::chain::{BlockId, NodeId, PaymentStatus, Transfer, TxId};
 use rumormill_node::proto::{Command, DisconnectReason, Event, NodeEvent, Time};
 use rumormill_node::store::Store;
 use rumormill_scenario::NodeFactory;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::mpsc::{Receiver, channel};
 use std::time::Duration;
 
@@ -31,7 +32,7 @@ pub(super) fn play(trial: &Trial) -> Result<Duration, Broken> {
     }
 
     run.player.stop_traffic();
-    let mut promises = Promises::new(&run.player, trial.core.clone().collect(), run.acknowledged.values().copied().collect());
+    let mut promises = Promises::new(&run.player, trial, run.acknowledged.values().copied().collect());
     if trial.pauses_mining {
         let miners: Vec<_> = trial.core.clone().map(|node| (node, state_of(&run.player, node).mining())).collect();
         for (node, _) in &miners {
@@ -58,8 +59,13 @@ struct Run<'a> {
     rng: ChaCha8Rng,
     now: Duration,
     acknowledged: BTreeMap<TxId, (u32, Transfer)>,
+    /// The block in which the node that acknowledged a payment last saw it.
+    mined_in: BTreeMap<TxId, BlockId>,
+    /// Acknowledged payments whose node has pruned their block.
+    pruned: Vec<Transfer>,
     last_reorg: Time,
     dropped_by_reorgs: Vec<Transfer>,
+    reads_fail: Arc<AtomicBool>,
 }
 
 impl<'a> Run<'a> {
@@ -85,6 +91,13 @@ impl<'a> Run<'a> {
             simulation.set_disk_latency(node, quirks.disk_latency);
         }
 
+        let reads_fail = Arc::new(AtomicBool::new(false));
+        for (node, quirks) in (0..).zip(&trial.quirks) {
+            if quirks.has_failing_reads {
+                disk::make_unreliable(player.store(node), Arc::clone(&reads_fail));
+            }
+        }
+
         let rng = ChaCha8Rng::seed_from_u64(trial.preset.seed);
         Self {
             trial,
@@ -94,8 +107,11 @@ impl<'a> Run<'a> {
             rng,
             now: Duration::ZERO,
             acknowledged: BTreeMap::new(),
+            mined_in: BTreeMap::new(),
+            pruned: Vec::new(),
             last_reorg: Time::default(),
             dropped_by_reorgs: Vec::new(),
+            reads_fail,
         }
     }
 
@@ -120,6 +136,23 @@ impl<'a> Run<'a> {
             let Some(stored) = self.player.store(node).clone().load_without_headers().unwrap() else { continue };
             for (id, payment) in stored.payments.payments.iter().filter(|(_, payment)| payment.is_kept) {
                 self.acknowledged.insert(*id, (node, payment.transaction.transfer));
+                if let PaymentStatus::Confirmed { block, .. } = payment.status {
+                    self.mined_in.insert(*id, block);
+                }
+            }
+        }
+    }
+
+    /// Only a block of the main chain counts as pruned. Once a block is dropped, its node has to return the payments first.
+    fn note_pruned(&mut self) {
+        for (id, block) in &self.mined_in {
+            let (node, transfer) = self.acknowledged[id];
+            let Some(state) = self.player.simulation().node(node as usize) else { continue };
+            let ledger = state.ledger();
+
+            let is_on_main = ledger.header(block).is_some_and(|header| ledger.at_height(header.height) == Some(*block));
+            if is_on_main && !ledger.has_body(block) && !self.pruned.contains(&transfer) {
+                self.pruned.push(transfer);
             }
         }
     }
@@ -128,6 +161,7 @@ impl<'a> Run<'a> {
         loop {
             self.advance()?;
             promises.excuse(&self.dropped_by_reorgs);
+            promises.excuse_pruned(&self.pruned);
             let result = check(promises, &self.player);
 
             if result.is_ok() || self.now >= self.trial.duration + self.trial.healing_time() {
@@ -140,8 +174,12 @@ impl<'a> Run<'a> {
     fn advance(&mut self) -> Result<(), Broken> {
         for _ in 0..STEPS_PER_ROUND {
             self.update_deafness();
+            self.reads_fail.store(self.trial.failing_reads().contains(&self.now), Ordering::Relaxed);
             self.now += STEP;
             self.player.run_until(self.now);
+            if self.trial.has_pruning {
+                self.note_pruned();
+            }
             while let Ok(event) = self.events.try_recv() {
                 self.on_event(event)?;
             }

@@ -21,6 +21,12 @@ const WARM_UP: Duration = MINUTE;
 /// Time after the long outage in which nodes can still stop, while they catch up.
 const AFTERMATH: Duration = Duration::from_secs(30);
 
+/// Each side of such a split mines more blocks than a node keeps when it prunes, or follows a payment for.
+const LONG_OUTAGE: Duration = Duration::from_secs(1_200);
+
+/// The blocks that a pruning node is told to keep.
+const KEPT_BLOCKS: u64 = 100;
+
 /// Public timing needs longer faults to have any effect, so everything happens this many times slower.
 const PUBLIC_PACE: u32 = 5;
 
@@ -37,6 +43,8 @@ pub(super) struct Trial {
     pub quirks: Vec<Quirks>,
     /// Whether the core has to agree on the best chain before anybody mines on it.
     pub pauses_mining: bool,
+    /// Whether most nodes prune. All then use snapshots, because they may find no peer with the blocks that they lack.
+    pub has_pruning: bool,
     /// A flood is expensive to simulate, so few trials have one.
     pub ends_with_flood: bool,
 }
@@ -48,6 +56,9 @@ pub(super) struct Quirks {
     /// It misses all announcements for this long before the faults end.
     pub deafness: Duration,
     pub stops_after_reorg: bool,
+    /// Its disk reads no block around the end of the long outage, when the reorgs happen.
+    pub has_failing_reads: bool,
+    prunes: bool,
     uses_snapshot: bool,
     has_tiny_limits: bool,
 }
@@ -58,6 +69,8 @@ impl Quirks {
             disk_latency: Duration::from_millis(pick(rng, &[0, 50, 400, 2_000])),
             deafness: pick(rng, &[0, 0, 0, 0, 20]) * SECOND,
             stops_after_reorg: rng.random(),
+            has_failing_reads: false,
+            prunes: false,
             uses_snapshot: rng.random(),
             has_tiny_limits: rng.random_ratio(1, 4),
         }
@@ -66,6 +79,9 @@ impl Quirks {
     pub(super) fn configure(self, config: &mut Config) {
         if self.uses_snapshot {
             config.sync.mode = SyncMode::Snapshot;
+        }
+        if self.prunes {
+            config.sync.keep_blocks = Some(KEPT_BLOCKS);
         }
         if self.has_tiny_limits {
             config.sync.initial_download = 3;
@@ -86,7 +102,8 @@ impl Trial {
         let loses_bootstrap = seeks_peers && rng.random();
         let core = u32::from(loses_bootstrap)..nodes - rng.random_range(0..=2);
 
-        let outage = pick(rng, &[10, 30, 120, 240, 480]) * SECOND;
+        let usual_outage = pick(rng, &[10, 30, 120, 240, 480]) * SECOND;
+        let outage = if matches!(seed % 8, 5 | 6) { LONG_OUTAGE } else { usual_outage };
         let mut scenario = Scenario {
             nodes,
             miners: draw_miners(rng, &core),
@@ -120,12 +137,24 @@ impl Trial {
             core,
             quirks: (0..nodes).map(|_| Quirks::draw(rng)).collect(),
             pauses_mining: rng.random(),
+            has_pruning: seed % 4 == 2,
             ends_with_flood: seed.is_multiple_of(10),
         };
         if rng.random_ratio(1, 4) {
             trial.use_public_timing();
         }
+        for quirks in &mut trial.quirks {
+            quirks.has_failing_reads = rng.random();
+            quirks.prunes = trial.has_pruning && rng.random_ratio(3, 4);
+            quirks.uses_snapshot |= trial.has_pruning;
+        }
         trial
+    }
+
+    /// When the disks that fail read no block: from just before the long outage ends until all faults have ended.
+    pub(super) fn failing_reads(&self) -> Range<Duration> {
+        let pace = if self.profile == NetworkProfile::Public { PUBLIC_PACE } else { 1 };
+        self.duration - (AFTERMATH + 10 * SECOND) * pace..self.duration
     }
 
     fn use_public_timing(&mut self) {
