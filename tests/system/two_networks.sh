@@ -19,19 +19,24 @@ link add vpn type veth peer name vpn-end
 address add 10.2.0.1/24 dev lan
 address add 10.2.0.5/24 dev lan
 address add 10.2.0.6/32 dev lan
+address add 10.9.0.9/32 dev lan
+address add 10.9.0.8/32 dev lan label lan:1
+address add 10.4.0.1/24 dev lan
 address add 10.1.0.1/24 dev vpn
+address add 10.8.0.8/32 dev vpn
 link set lo up
 link set lan up
 link set vpn up
 link set vpn-end up
 route add default via 10.2.0.2
 END
-# It has no route to the VPN, and its second address is beyond the gateway.
+# It has a route to the floating addresses, but none to the other networks. Its second address is beyond the gateway.
 ip -n "$far" -batch - <<END
 address add 10.2.0.2/24 dev lan
 address add 10.3.0.2/32 dev lo
 link set lo up
 link set lan up
+route add 10.9.0.0/24 via 10.2.0.1
 END
 
 port=8080
@@ -48,6 +53,10 @@ check() {
 for transport in noise quic; do
     check "$transport" 10.2.0.5 10.2.0.2 10.2.0.5
     check "$transport" 10.2.0.6 10.3.0.2 10.2.0.6
+    check "$transport" 10.9.0.9 10.2.0.2 10.9.0.9
+    check "$transport" 10.9.0.8 10.3.0.2 10.9.0.8
+    check "$transport" 10.4.0.1 10.2.0.2 10.2.0.1
+    check "$transport" 10.8.0.8 10.2.0.2 10.2.0.1
     check "$transport" 10.1.0.1 10.2.0.2 10.2.0.1
     check "$transport" 10.1.0.1 10.3.0.2 10.2.0.1
 done

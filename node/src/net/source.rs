@@ -2,6 +2,8 @@
 //!
 //! Peers take the source of a connection for the address at which they can dial the node. So a node that listens on one address dials
 //! from it wherever the route leads through that address's network. On other networks, the answers wouldn't find their way back.
+//!
+//! A *floating* address, as clouds and keepalived hand out, has no network of its own, so it counts for all those of its interface.
 
 use if_addrs::IfAddr;
 use std::io;
@@ -46,8 +48,18 @@ fn is_on_route(own: IpAddr, address: SocketAddr) -> bool {
 
     // Of several addresses on one network, the system always chooses the same.
     let interfaces = if_addrs::get_if_addrs().unwrap_or_default();
-    let mut networks = interfaces.iter().map(|interface| &interface.addr);
-    networks.any(|network| network.ip() == chosen && contains(network, own))
+    let Some(route) = interfaces.iter().find(|interface| interface.ip() == chosen) else { return false };
+
+    // An address with a label has another name than its interface, but the same index.
+    let mut beside_route = interfaces.iter().filter(|interface| interface.index == route.index);
+    contains(&route.addr, own) || beside_route.any(|interface| interface.ip() == own && is_floating(&interface.addr))
+}
+
+fn is_floating(address: &IfAddr) -> bool {
+    match address {
+        IfAddr::V4(address) => address.prefixlen == 32,
+        IfAddr::V6(address) => address.prefixlen == 128,
+    }
 }
 
 fn contains(network: &IfAddr, ip: IpAddr) -> bool {
