@@ -43,8 +43,16 @@ const STOP_TIMEOUT: Duration = SNAPSHOT_SHUTDOWN.saturating_add(Duration::from_s
 /// use rumormill_node::chain::ChainSpec;
 ///
 /// let alice = Node::builder(ChainSpec::lab()).listen(([127, 0, 0, 1], 0)).spawn().await?;
+/// let block = alice.mine_block().await?;
+///
+/// // Bob connects to Alice, and downloads her block.
 /// let bob = Node::builder(ChainSpec::lab()).bootstrap(alice.address()).spawn().await?;
-/// assert_eq!(alice.tip().await?, bob.tip().await?);
+/// let mut events = bob.events();
+/// while bob.tip().await?.height == 0 {
+///     events.next().await;
+/// }
+/// assert_eq!(bob.tip().await?.id, block);
+///
 /// bob.stop().await?;
 /// alice.stop().await?;
 /// # Ok(())
