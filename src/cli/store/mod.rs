@@ -99,7 +99,15 @@ pub(super) fn run(command: &StoreCommand) -> Result<ExitCode, CliError> {
 }
 
 /// Does something to the store in a directory, and returns the text for the user.
-type Action<'a> = &'a dyn Fn(&DataDirectory) -> Result<String, StoreError>;
+type Action<'a> = &'a dyn Fn(&DataDirectory) -> Result<String, ActionError>;
+
+#[derive(Debug, thiserror::Error)]
+enum ActionError {
+    #[error(transparent)]
+    Store(#[from] StoreError),
+    #[error("the stored chain is missing {0} of its blocks, which the node fetches again once it runs with a peer that has them")]
+    Holes(u64),
+}
 
 /// Acts on each store. One that fails doesn't keep the others from their turn.
 fn for_each_store(stores: &Stores, action: Action<'_>) -> Result<ExitCode, CliError> {
@@ -112,10 +120,14 @@ fn for_each_store(stores: &Stores, action: Action<'_>) -> Result<ExitCode, CliEr
     let mut exit_code = ExitCode::SUCCESS;
     for directory in &stores.directories {
         let label = stores.label(directory);
-        match lock_directory(directory).and_then(|locked| action(&locked)) {
+        match lock_directory(directory).map_err(ActionError::Store).and_then(|locked| action(&locked)) {
             Ok(text) => write_stdout(&format!("{label}{text}")),
             Err(error) => {
-                write_stderr(format_args!("error: {label}{}", explain(&error, directory)));
+                let text = match &error {
+                    ActionError::Store(error) => explain(error, directory),
+                    ActionError::Holes(_) => error.to_string(),
+                };
+                write_stderr(format_args!("error: {label}{text}"));
                 exit_code = ExitCode::FAILURE;
             }
         }
@@ -124,7 +136,7 @@ fn for_each_store(stores: &Stores, action: Action<'_>) -> Result<ExitCode, CliEr
 }
 
 fn reset_all(stores: &Stores) -> Result<ExitCode, CliError> {
-    let exit_code = for_each_store(stores, &reset::reset)?;
+    let exit_code = for_each_store(stores, &|directory| Ok(reset::reset(directory)?))?;
     if exit_code == ExitCode::SUCCESS {
         write_stdout(&reset::advice(stores.cluster.as_deref()));
     }
@@ -198,12 +210,12 @@ fn explain(error: &StoreError, directory: &Path) -> String {
     }
 }
 
-fn check(mut store: DiskStore) -> Result<String, StoreError> {
+fn check(mut store: DiskStore) -> Result<String, ActionError> {
     /// A shorter chain is checked too quickly to need a display of its progress.
     const LONG_CHAIN: usize = 1_000;
 
     let mut shown = 0;
-    let checked = store.check(|done, all| {
+    let (checked, holes) = store.check_and_count_holes(&mut |done, all| {
         let percent = done * 100 / all.max(1);
         if all >= LONG_CHAIN && percent >= shown + 10 {
             shown = percent;
@@ -213,6 +225,9 @@ fn check(mut store: DiskStore) -> Result<String, StoreError> {
     if checked.was_repaired {
         write_stderr(format_args!("warning: the file was damaged and has been repaired. Its latest changes may be lost"));
     }
+    if holes > 0 {
+        return Err(ActionError::Holes(holes));
+    }
 
     let missing = match checked.missing {
         0 => String::new(),
@@ -221,12 +236,12 @@ fn check(mut store: DiskStore) -> Result<String, StoreError> {
     Ok(format!("the chain is intact: {} blocks up to height {}{missing}\n", checked.blocks, checked.height))
 }
 
-fn compact(mut store: DiskStore) -> Result<String, StoreError> {
+fn compact(mut store: DiskStore) -> Result<String, ActionError> {
     let (before, after) = store.compact()?;
     Ok(format!("{:.1} MB before, {:.1} MB now\n", before as f64 / 1e6, after as f64 / 1e6))
 }
 
-fn clear_finality(mut store: DiskStore) -> Result<String, StoreError> {
+fn clear_finality(mut store: DiskStore) -> Result<String, ActionError> {
     Ok(match store.clear_finality()? {
         Some(id) => format!("block {} is no longer final: the node will follow the branch with the most work\n", id.short()),
         None => "no block is final\n".to_owned(),

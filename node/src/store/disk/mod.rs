@@ -13,7 +13,10 @@ use super::{Batch, ChainMark, Store, StoreError};
 use crate::chain::{AccountId, Block, BlockId, ChainId, ChainSpec, Hash256, Header, Snapshot, State, Stored};
 use crate::shared_sort::SharedSort;
 use crate::util::catch_panic;
-use redb::{CompactionMode, Database, DatabaseError, ReadableDatabase, ReadableTable, ReadableTableMetadata, Table, TableDefinition, TableError};
+use redb::{
+    CompactionMode, Database, DatabaseError, ReadableDatabase, ReadableTable, ReadableTableMetadata, Table, TableDefinition,
+    TableError,
+};
 use std::cell::{Cell, RefCell};
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
@@ -109,12 +112,26 @@ impl DiskStore {
     /// # Errors
     /// [`StoreError::Damaged`] with the first mistake.
     pub fn check(&mut self, mut progress: impl FnMut(usize, usize)) -> Result<Checked, StoreError> {
+        match self.check_and_count_holes(&mut progress)? {
+            (checked, 0) => Ok(checked),
+            (_, holes) => Err(StoreError::Damaged(format!(
+                "it is missing {holes} of its blocks, which the node fetches again once it runs with a peer that has them"
+            ))),
+        }
+    }
+
+    /// [`DiskStore::check`], except that it counts the blocks that the main chain has lost, which the node can fetch again.
+    ///
+    /// # Errors
+    /// [`StoreError::Damaged`] with the first other mistake.
+    #[doc(hidden)]
+    pub fn check_and_count_holes(&mut self, progress: &mut dyn FnMut(usize, usize)) -> Result<(Checked, u64), StoreError> {
         // Ordinary reads do not verify the checksums of pages.
         let was_intact = self.run(|_, database| Ok(database.check_integrity()?))?;
         let mut checked = Checked { was_repaired: !was_intact, ..Checked::default() };
 
         // Verifies headers and accounts.
-        let Some(stored) = self.load()? else { return Ok(checked) };
+        let Some(stored) = self.load()? else { return Ok((checked, 0)) };
         let mut next_on_main = stored.tip;
         let mut holes = 0;
         for (position, header) in stored.headers.iter().rev().enumerate() {
@@ -137,13 +154,7 @@ impl DiskStore {
             }
             progress(position + 1, stored.headers.len());
         }
-
-        if holes > 0 {
-            return Err(StoreError::Damaged(format!(
-                "it is missing {holes} of its blocks, which the node fetches again once it runs with a peer that has them"
-            )));
-        }
-        Ok(checked)
+        Ok((checked, holes))
     }
 
     /// Forgets the final block, so that the node may choose any branch again. Returns that block, if there was one.
