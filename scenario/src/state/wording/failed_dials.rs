@@ -1,10 +1,10 @@
 //! Keeps the dials of addresses that don't answer from filling a log.
 //!
-//! A log tells when an address first fails, and when it fails for another reason. The repeats are counted, and the next warning about a
+//! A dial also fails if its connection ends before the handshake, as when the peer has no free slot. A log tells when an address first fails, and when it fails for another reason. The repeats are counted, and the next warning about a
 //! dial mentions their number.
 
 use crate::values::format::plural;
-use rumormill_node::proto::{DialError, Event, Time};
+use rumormill_node::proto::{ConnectionId, DialError, Direction, DisconnectReason, Event, Time};
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::time::Duration;
@@ -16,15 +16,21 @@ const MAX_ADDRESSES: usize = 4_096;
 /// An address that hasn't been dialed for this long makes room for another one.
 const MEMORY: Duration = Duration::from_secs(3_600);
 
+#[derive(Clone, Debug, PartialEq)]
+enum Reason {
+    NotConnected(DialError),
+    NoHandshake(DisconnectReason),
+}
+
 #[derive(Clone, Debug)]
 struct Failure {
-    reason: DialError,
+    reason: Reason,
     at: Time,
 }
 
 /// What a log has left out since its last warning about a node's dials.
 #[derive(Clone, Copy, Debug, Default)]
-struct Repeats {
+struct Omitted {
     since: Time,
     count: u64,
     /// The count that the last warning has ended.
@@ -35,22 +41,43 @@ struct Repeats {
 pub(super) struct FailedDials {
     /// The last failure, by node and address.
     failures: BTreeMap<(u32, SocketAddr), Failure>,
-    repeats: BTreeMap<u32, Repeats>,
+    repeats: BTreeMap<u32, Omitted>,
+    /// The dialed address of each connection that is waiting for its handshake, by node and connection.
+    handshakes: BTreeMap<(u32, ConnectionId), SocketAddr>,
+    /// Whether the latest event was a failed dial.
+    has_just_failed: bool,
 }
 
 impl FailedDials {
     /// Whether an event repeats what the log has said. Call it for each event, in their order.
     pub(super) fn is_repeat(&mut self, at: Time, node: u32, event: &Event) -> bool {
+        self.has_just_failed = false;
         match event {
             Event::Connecting { address } => return self.is_full() || self.failures.contains_key(&(node, *address)),
             Event::DialFailed { address, reason, .. } => {
-                let is_news = self.remember(node, *address, Failure { reason: reason.clone(), at });
-                return self.count(at, node, is_news);
+                return self.fail(at, node, *address, Reason::NotConnected(reason.clone()));
             }
-            Event::Connected { address, .. } => {
-                self.failures.remove(&(node, *address));
+            Event::Connected { connection, address, direction: Direction::Outbound, .. } => {
+                self.handshakes.insert((node, *connection), *address);
+                match self.failures.get(&(node, *address)) {
+                    Some(Failure { reason: Reason::NoHandshake(_), .. }) => return true,
+                    _ => _ = self.failures.remove(&(node, *address)),
+                }
             }
-            Event::Started { .. } => self.failures.retain(|(dialer, _), _| *dialer != node),
+            Event::NewPeer { connection, .. } => {
+                if let Some(address) = self.handshakes.remove(&(node, *connection)) {
+                    self.failures.remove(&(node, address));
+                }
+            }
+            Event::Disconnected { connection, reason, .. } => {
+                if let Some(address) = self.handshakes.remove(&(node, *connection)) {
+                    return self.fail(at, node, address, Reason::NoHandshake(reason.clone()));
+                }
+            }
+            Event::Started { .. } => {
+                self.failures.retain(|(dialer, _), _| *dialer != node);
+                self.handshakes.retain(|(dialer, _), _| *dialer != node);
+            }
             _ => {}
         }
         false
@@ -58,9 +85,19 @@ impl FailedDials {
 
     /// What to append to the line of the latest event.
     pub(super) fn summary(&self, node: u32, event: &Event) -> Option<String> {
-        let Event::DialFailed { .. } = event else { return None };
+        if !self.has_just_failed || !matches!(event, Event::DialFailed { .. } | Event::Disconnected { .. }) {
+            return None;
+        }
+
         let repeats = self.repeats.get(&node).filter(|repeats| repeats.count == 0 && repeats.reported > 0)?;
         Some(format!(" ({} since the last warning)", plural(repeats.reported, "more failed dial", "more failed dials")))
+    }
+
+    /// Returns whether the failure is left out.
+    fn fail(&mut self, at: Time, node: u32, address: SocketAddr, reason: Reason) -> bool {
+        self.has_just_failed = true;
+        let is_news = self.remember(node, address, Failure { reason, at });
+        self.count(at, node, is_news)
     }
 
     fn is_full(&self) -> bool {
@@ -89,7 +126,7 @@ impl FailedDials {
     fn count(&mut self, at: Time, node: u32, is_news: bool) -> bool {
         let repeats = self.repeats.entry(node).or_default();
         if is_news || at.since(repeats.since) >= REMINDER {
-            *repeats = Repeats { since: at, count: 0, reported: repeats.count };
+            *repeats = Omitted { since: at, count: 0, reported: repeats.count };
             return false;
         }
 

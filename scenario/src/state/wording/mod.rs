@@ -6,7 +6,7 @@
 //!
 //! | Sentence | Steps |
 //! |---|---|
-//! | A log line, for most events | `labels` gives its level and its words, and `routine` lowers the level of those that would crowd a log. `event_lines` prints these for a run without a dashboard |
+//! | A log line, for most events | `labels` gives its level and its words, and `repeats` and `routine` lower the level of those that would crowd a log. `event_lines` prints these for a run without a dashboard |
 //! | An entry in the list of events, for the few that matter later | `incidents` picks it out, and `echoes` drops what the other end of a link has already reported. `recent_events` groups incidents into rows and words them, and `feed` adds some among the relayed messages |
 
 mod echoes;
@@ -14,9 +14,11 @@ mod event_lines;
 mod failed_dials;
 pub(super) mod feed;
 mod feelers;
+mod floods;
 pub(super) mod incidents;
 mod labels;
 mod recent_events;
+mod repeats;
 mod routine;
 mod sync_line;
 

@@ -1,25 +1,18 @@
-//! Finds the events that would crowd a log: generated payments, feelers, floods of rumors, and dials that fail as they did before.
+//! Finds the events that would crowd a log: repeats, and generated payments.
 
-use super::failed_dials::FailedDials;
-use super::feelers::Feelers;
+use super::repeats::Repeats;
 use crate::state::model::LogLevel;
 use rumormill_node::chain::TxId;
 use rumormill_node::proto::{Event, Time};
-use rumormill_node::util::{Rate, TokenBucket};
 use std::collections::VecDeque;
-use std::time::Duration;
 
 /// Payments of users that are remembered until their submission, which the node reports just after their status.
 const MAX_PAYMENTS: usize = 64;
-/// More than people type.
-const RUMORS: Rate = Rate { burst: 20, count: 1, per: Duration::from_secs(1) };
 
 /// What a log has said lately.
 #[derive(Clone, Debug, Default)]
 pub struct Routine {
-    dials: FailedDials,
-    feelers: Feelers,
-    rumors: TokenBucket,
+    repeats: Repeats,
     users_payments: VecDeque<TxId>,
 }
 
@@ -32,17 +25,14 @@ impl Routine {
                 self.users_payments.push_front(*id);
             }
             Event::TransactionAccepted { id, from: None } if !self.users_payments.contains(id) => return LogLevel::Debug,
-            Event::Rumor { .. } if !self.rumors.take(1, &RUMORS, at) => return LogLevel::Debug,
             _ => {}
         }
-        let is_repeat = self.dials.is_repeat(at, node, event);
-        let is_of_feeler = self.feelers.is_of_feeler(node, event);
-        if is_repeat || is_of_feeler { LogLevel::Debug } else { usual }
+        if self.repeats.is_repeat(at, node, event) { LogLevel::Debug } else { usual }
     }
 
     /// What to append to the line of the latest event, if it stands for others that were left out.
     pub fn summary(&self, node: u32, event: &Event) -> Option<String> {
-        self.dials.summary(node, event)
+        self.repeats.summary(node, event)
     }
 }
 

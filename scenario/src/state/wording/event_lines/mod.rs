@@ -25,7 +25,8 @@
 //! | tip-changed, addresses-received, published, dropped | no | yes |
 //! | round-trip, peer-height, peer-tip, peer-messages, request-sent, mining, next-block, transfers, downloads, traffic-stats, outbox, loss, protocol-message | no | no |
 //!
-//! Blocks received during synchronization are not printed, only its progress. Faults are text lines. A missed expectation or a violated
+//! Text lines leave out and count a flood of rumors, connections or payments, as the log file does. Blocks received during
+//! synchronization are not printed, only its progress. Faults are text lines. A missed expectation or a violated
 //! agreement has a line in both formats (JSON: `"event":"failure"` with `text`).
 //!
 //! The output of a preset begins with its title and description (JSON: `"event":"preset"` with `title` and `about`).
@@ -33,9 +34,8 @@
 mod json;
 mod syncs;
 
-use super::failed_dials::FailedDials;
-use super::feelers::Feelers;
 use super::labels::{describe, usual_level};
+use super::repeats::Repeats;
 use crate::preset::Scene;
 use crate::state::model::{FailureKind, LogLevel};
 use crate::state::records::{EventQueue, FAULTS, Record, RunEvent, RunInfo};
@@ -129,8 +129,7 @@ pub struct Lines<W> {
     /// The peers of open connections.
     peers: BTreeMap<(u32, ConnectionId), NodeId>,
     syncs: Syncs,
-    dials: FailedDials,
-    feelers: Feelers,
+    repeats: Repeats,
     /// Columns of the terminal, if the progress of a synchronization is drawn as a bar.
     bar_columns: Option<usize>,
     /// The node whose bar is in the last line.
@@ -158,8 +157,7 @@ impl<W: Write> Lines<W> {
             names,
             peers: BTreeMap::new(),
             syncs: Syncs::default(),
-            dials: FailedDials::default(),
-            feelers: Feelers::default(),
+            repeats: Repeats::default(),
             bar_columns: None,
             bar: None,
             gap: Gap::default(),
@@ -239,15 +237,13 @@ impl<W: Write> Lines<W> {
 
     /// The text line of an event without a line feed; `None` if it is not printed.
     fn event_text(&mut self, event: &NodeEvent) -> Option<String> {
-        let is_repeat = self.dials.is_repeat(event.at, event.node, &event.event);
-        let is_of_feeler = self.feelers.is_of_feeler(event.node, &event.event);
-        if (is_repeat || is_of_feeler) && !self.prints(LogLevel::Debug) {
+        if self.repeats.is_repeat(event.at, event.node, &event.event) && !self.prints(LogLevel::Debug) {
             return None;
         }
 
         let peer_name = |connection| self.peer_name(event.node, connection);
         let mut line = plain_line(event, &self.names, &peer_name, self.level)?;
-        line.extend(self.dials.summary(event.node, &event.event));
+        line.extend(self.repeats.summary(event.node, &event.event));
         let at = self.plain_time(event.at);
         Some(match self.syncs.line(event) {
             Some(progress) => format!("{at} {line} ({})", progress.details(elapsed(event.at))),

@@ -408,3 +408,17 @@ fn dropped_lines_are_counted_where_they_are_missing() {
     assert!(gap.ends_with(r#""event":"events-lost","count":2}"#), "{gap}");
     assert!(last.contains("three"), "{last}");
 }
+
+#[test]
+fn flood_of_rumors_is_cut_off_in_text_but_not_in_json() {
+    let rumor = node_event(Event::Rumor { id: rumormill_node::chain::Hash256([1; 32]), origin: id(3), text: "spam".to_owned() });
+    for (format, level, expected) in
+        [(Format::Plain, LogLevel::Info, 20), (Format::Plain, LogLevel::Debug, 100), (Format::Json, LogLevel::Info, 100)]
+    {
+        let mut lines = Lines::new(Vec::new(), format, names()).with_level(level);
+        for _ in 0..100 {
+            lines.write(&rumor).unwrap();
+        }
+        assert_eq!(String::from_utf8(lines.out).unwrap().lines().count(), expected, "{format:?} {level:?}");
+    }
+}

@@ -1,0 +1,90 @@
+//! Limits the lines that a peer can cause at will, and counts the others.
+
+use crate::limits::MAX_SAMPLE_PAYMENT;
+use crate::values::format::plural;
+use rumormill_node::chain::PaymentStatus;
+use rumormill_node::proto::{DisconnectReason, Event, Time};
+use rumormill_node::util::{Rate, TokenBucket};
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+const SECOND: Duration = Duration::from_secs(1);
+
+/// The kinds of lines that are limited. A flood of one kind doesn't hide the others.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+enum Kind {
+    Rumor,
+    /// The node has turned a connection away. Whoever dialed tries again every few seconds.
+    Refusal,
+    /// A peer has come or gone.
+    Connection,
+    /// News of a payment to the node that costs its payer next to nothing: it's small, or no block has it.
+    Payment,
+}
+
+impl Kind {
+    fn of(event: &Event) -> Option<Self> {
+        match event {
+            Event::Rumor { .. } => Some(Self::Rumor),
+            Event::Disconnected { query: true, .. } => None,
+            Event::Disconnected { reason: DisconnectReason::NoFreeSlot | DisconnectReason::AddressLimit, .. } => {
+                Some(Self::Refusal)
+            }
+            Event::Disconnected { .. } | Event::NewPeer { .. } => Some(Self::Connection),
+            // A pending payment has no line.
+            Event::Payment { status: PaymentStatus::Pending, .. } => None,
+            Event::Payment { is_received: true, is_kept: false, status, transfer, .. } => {
+                let was_mined = matches!(status, PaymentStatus::Confirmed { .. } | PaymentStatus::Reversed { .. });
+                (!was_mined || transfer.amount <= MAX_SAMPLE_PAYMENT).then_some(Self::Payment)
+            }
+            _ => None,
+        }
+    }
+
+    fn rate(self) -> Rate {
+        match self {
+            // More than people type.
+            Self::Rumor => Rate { burst: 20, count: 1, per: SECOND },
+            Self::Refusal => Rate { burst: 5, count: 1, per: 60 * SECOND },
+            // A node with all its slots taken can lose its peers and get them back.
+            Self::Connection => Rate { burst: 500, count: 1, per: SECOND },
+            Self::Payment => Rate { burst: 1_000, count: 10, per: SECOND },
+        }
+    }
+}
+
+#[derive(Clone, Debug, Default)]
+struct Flood {
+    lines: TokenBucket,
+    /// Lines that were left out since the last one.
+    omitted: u64,
+    /// Those that were left out just before the latest event, if that has a line.
+    reported: u64,
+}
+
+#[derive(Clone, Debug, Default)]
+pub(super) struct Floods {
+    by_node: BTreeMap<(u32, Kind), Flood>,
+}
+
+impl Floods {
+    /// Whether an event exceeds the rate of its kind. Call it for the events that would have a line, in their order.
+    pub(super) fn is_excess(&mut self, at: Time, node: u32, event: &Event) -> bool {
+        let Some(kind) = Kind::of(event) else { return false };
+        let flood = self.by_node.entry((node, kind)).or_default();
+        if flood.lines.take(1, &kind.rate(), at) {
+            flood.reported = std::mem::take(&mut flood.omitted);
+            return false;
+        }
+
+        flood.omitted += 1;
+        flood.reported = 0;
+        true
+    }
+
+    /// What to append to the line of the latest event.
+    pub(super) fn summary(&self, node: u32, event: &Event) -> Option<String> {
+        let flood = self.by_node.get(&(node, Kind::of(event)?))?;
+        (flood.reported > 0).then(|| format!(" ({} left out)", plural(flood.reported, "similar line", "similar lines")))
+    }
+}
