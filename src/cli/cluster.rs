@@ -6,6 +6,7 @@ use super::preset::{check_story, print_remarks};
 use crate::config::{paths, values};
 use crate::error::CliError;
 use crate::lookup::Description;
+use crate::lookup::description::PresetArguments;
 use crate::output::guard::Files;
 use crate::output::report::ReportArguments;
 use crate::program::{ProgramArguments, Protocols};
@@ -23,7 +24,7 @@ use clap::{Args as _, FromArgMatches as _};
 use rumormill_node::proto::ProtocolFactories;
 use rumormill_scenario::preset::{EngineKind, TransportKind};
 use rumormill_scenario::values::shell;
-use rumormill_scenario::{DEFAULT, Preset, Speed, preset_change};
+use rumormill_scenario::{BUILT_IN, DEFAULT, Preset, Speed, preset_change};
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::num::NonZeroUsize;
 use std::path::PathBuf;
@@ -186,7 +187,8 @@ pub(super) fn run(arguments: &ClusterArguments, protocols: ProtocolFactories, sh
     // The runtime's threads handle signals and sockets, and this one runs the scenario.
     let runtime = start_runtime(thread_count())?;
     let _context = runtime.enter();
-    let settings = arguments.settings(&preset, &protocols, runtime.handle());
+    let preset_arguments = arguments.preset_arguments();
+    let settings = arguments.settings(&preset, &preset_arguments, &protocols, runtime.handle());
 
     match arguments.mode() {
         Mode::Once => {
@@ -278,7 +280,19 @@ impl ClusterArguments {
         Ok(preset)
     }
 
-    fn settings<'a>(&'a self, preset: &Preset, protocols: &'a Protocols, runtime: &'a Handle) -> ClusterSettings<'a> {
+    fn preset_arguments(&self) -> PresetArguments {
+        let name = self.preset.as_deref().unwrap_or(DEFAULT);
+        let is_built_in = BUILT_IN.iter().any(|(built_in, _)| *built_in == name);
+        PresetArguments { is_built_in, set: self.set.clone(), seed: self.seed, transport: self.transport }
+    }
+
+    fn settings<'a>(
+        &'a self,
+        preset: &Preset,
+        preset_arguments: &'a PresetArguments,
+        protocols: &'a Protocols,
+        runtime: &'a Handle,
+    ) -> ClusterSettings<'a> {
         ClusterSettings {
             protocols,
             runtime,
@@ -288,6 +302,7 @@ impl ClusterArguments {
             keep: self.keep,
             rpc: self.server(preset),
             data_dir: self.data_dir.as_deref(),
+            preset_arguments,
             port: self.port,
             readonly: self.readonly,
             reports: &self.reports,

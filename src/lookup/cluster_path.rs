@@ -105,7 +105,7 @@ mod tests {
 
     fn cluster() -> tempfile::TempDir {
         let lab = tempfile::tempdir().unwrap();
-        Description::new(lab.path(), "lab".to_owned(), PRESET.to_owned(), 1).write(lab.path()).unwrap();
+        Description::new(lab.path(), "lab".to_owned(), PRESET.to_owned(), Default::default(), 1).write(lab.path()).unwrap();
         for name in ["n0", "n1", "n10", "n2", "mine"] {
             fs::create_dir(lab.path().join(name)).unwrap();
         }

@@ -5,6 +5,7 @@ use crate::rpc::Fingerprint;
 use rumormill_node::store::directory::replace_file;
 use rumormill_node::store::text_file::read_text;
 use rumormill_scenario::limits::MAX_FILE;
+use rumormill_scenario::preset::TransportKind;
 use rumormill_scenario::{Preset, SavedNetwork};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -35,14 +36,27 @@ pub(crate) struct Description {
     /// The values of `--protocol`. They only remind the user: a directory may come from anyone, so nothing in it is ever run.
     #[serde(default)]
     pub protocols: Vec<String>,
+    /// What the command that created the cluster asked for. Releases up to 0.1.6 don't write it.
+    #[serde(default)]
+    pub command: Option<PresetArguments>,
     /// Whether the file was last written by 0.1.3, which runs every cluster without a realm.
     #[serde(skip)]
     pub(super) predates_realms: bool,
 }
 
+/// How a command arrives at its preset. Unlike that preset, it stays the same when a release changes a built-in one.
+#[derive(Clone, Default, PartialEq, Serialize, Deserialize)]
+pub(crate) struct PresetArguments {
+    pub is_built_in: bool,
+    /// The values of `--set`, as lines of TOML.
+    pub set: Vec<String>,
+    pub seed: Option<u64>,
+    pub transport: Option<TransportKind>,
+}
+
 impl Description {
     /// That of a cluster whose nodes have yet to start. `preset` is TOML.
-    pub(crate) fn new(directory: &Path, name: String, preset: String, start_ms: u64) -> Self {
+    pub(crate) fn new(directory: &Path, name: String, preset: String, command: PresetArguments, start_ms: u64) -> Self {
         let origin = Fingerprint::of(directory);
         Self {
             format: FORMAT,
@@ -53,6 +67,7 @@ impl Description {
             preset,
             origin,
             protocols: Vec::new(),
+            command: Some(command),
             predates_realms: false,
         }
     }

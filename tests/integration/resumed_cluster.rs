@@ -2,6 +2,7 @@
 
 use crate::common::TestNodes;
 use crate::common::background::{Background, output_of, program, result_when, run_in, start_in};
+use crate::common::lab::{edit_description, error_of};
 use crate::released::unpack;
 use rand::rngs::ChaCha8Rng;
 use rand::{RngExt, SeedableRng};
@@ -266,6 +267,26 @@ fn built_in_preset_resumes_by_name_after_its_notes_have_changed() {
 
     let (code, _, errors) = run_in(home, "cluster hello --data-dir lab --headless --duration 1s");
     assert!(code != Some(2) && !errors.contains("error"), "{errors}");
+}
+
+#[test]
+fn command_resumes_its_cluster_after_the_built_in_preset_has_been_tuned() {
+    let home = tempfile::tempdir().unwrap();
+    let home = home.path();
+    let command = "hello --set relay.fan_out=1 --seed 9";
+    drop(cluster(home, &format!("{command} --duration 1h")));
+
+    edit_description(&home.join("lab"), |description| {
+        let mut preset: toml::Table = description["preset"].as_str().unwrap().parse().unwrap();
+        preset.extend("expect = []\ntiming.ping = '9s'".parse::<toml::Table>().unwrap());
+        description["preset"] = preset.to_string().into();
+    });
+    drop(cluster(home, command));
+
+    for other in ["hello --seed 9", "hello --set relay.fan_out=1", "hello --set relay.fan_out=2 --seed 9"] {
+        let errors = error_of(home, &format!("cluster {other} --data-dir lab --headless"), 2);
+        assert!(errors.contains("its cluster was created with"), "{errors}");
+    }
 }
 
 #[test]

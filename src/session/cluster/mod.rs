@@ -14,9 +14,10 @@ pub(crate) use child::run_child;
 pub(crate) use plan::ClusterPlan;
 pub(crate) use verdict::{INTERRUPTED, exit_code};
 
-use super::SessionPlan;
 use super::rpc::ClusterServer;
+use super::{SessionPlan, stop_request};
 use crate::error::CliError;
+use crate::lookup::description::PresetArguments;
 use crate::output::report::ReportArguments;
 use crate::program::Protocols;
 use crate::shutdown::Shutdown;
@@ -39,6 +40,7 @@ pub(crate) struct ClusterSettings<'a> {
     pub keep: bool,
     pub rpc: Option<ClusterServer>,
     pub data_dir: Option<&'a Path>,
+    pub preset_arguments: &'a PresetArguments,
     pub port: Option<u16>,
     pub readonly: bool,
     pub reports: &'a ReportArguments,
@@ -63,6 +65,11 @@ pub(crate) fn run(settings: &ClusterSettings<'_>, preset: &Preset, shutdown: &Sh
 
     let server = cluster.stop(&plan, &site);
     let exit_code = verdict::report(settings, &plan, &result, shutdown);
+    if let Err(error) = &exit_code
+        && settings.reports.has_files()
+    {
+        stop_request::note_unsaved(error.to_string());
+    }
 
     if let Some(server) = server {
         server.withdraw();

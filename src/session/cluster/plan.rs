@@ -137,6 +137,7 @@ fn on_dashboard(settings: &ClusterSettings<'_>, preset: &Preset, scenario: &Plan
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::lookup::description::PresetArguments;
     use crate::output::report::ReportArguments;
     use crate::program::Protocols;
     use crate::session::display::DisplayArguments;
@@ -165,6 +166,7 @@ mod tests {
             keep: false,
             rpc: None,
             data_dir: None,
+            preset_arguments: &PresetArguments::default(),
             port: None,
             readonly: false,
             reports: &arguments.reports,

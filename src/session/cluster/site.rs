@@ -22,7 +22,7 @@ impl Site {
     pub(super) fn open(settings: &ClusterSettings<'_>, preset: &Preset) -> Result<Self, CliError> {
         let Some(path) = settings.data_dir else { return Ok(Self { directory: None, first_port: settings.port }) };
 
-        let directory = ClusterDirectory::open(path, preset)?;
+        let directory = ClusterDirectory::open(path, preset, settings.preset_arguments)?;
         let first_port = settings.port.or(directory.description().first_port);
         Ok(Self { directory: Some(Arc::new(directory)), first_port })
     }

@@ -3,18 +3,20 @@
 //! A directory becomes a cluster's when its [`Description`] appears, so a first start that is killed earlier leaves nothing that a second
 //! one would mind. Each node has a data directory within it.
 
+mod same_cluster;
+
 use crate::error::CliError;
-use crate::lookup::description::{DESCRIPTION_FILE, Description};
+use crate::lookup::description::{DESCRIPTION_FILE, Description, PresetArguments};
 use crate::lookup::{ClusterPath, node_directories, resume_command};
 use crate::rpc::TOKEN_FILE;
 use rumormill_node::store::directory::replace_file;
 use rumormill_node::store::limits::{KEY_FILE, LOCK_FILE};
 use rumormill_node::store::{DataDirectory, StoreError};
 use rumormill_node::util::{lock, sanitize};
-use rumormill_scenario::preset::{Scene, Trigger};
 use rumormill_scenario::run::DeletionWatch;
 use rumormill_scenario::values::{is_system_file, shell};
 use rumormill_scenario::{DEFAULT, Preset};
+use same_cluster::check_same_cluster;
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::sync::Mutex;
@@ -52,7 +54,7 @@ enum Before {
 
 impl ClusterDirectory {
     /// Opens the directory of a cluster with this preset, or makes a missing or empty one into that.
-    pub(crate) fn open(path: &Path, preset: &Preset) -> Result<Self, CliError> {
+    pub(crate) fn open(path: &Path, preset: &Preset, arguments: &PresetArguments) -> Result<Self, CliError> {
         // The lock is a file too, which has no place in a directory of something else.
         if Description::read(path)?.is_none() {
             check_is_empty(path)?;
@@ -65,13 +67,13 @@ impl ClusterDirectory {
         let (description, before) = match Description::read(path)? {
             Some(description) => (description.clone(), Before::Cluster(Box::new(description))),
             None => {
-                let created = create(path, preset).inspect_err(|_| remove(path, &missing));
+                let created = create(path, preset, arguments).inspect_err(|_| remove(path, &missing));
                 (created.map_err(CliError::Runtime)?, Before::Unused { missing })
             }
         };
 
         let stored = description.preset(&absolute, &[])?;
-        check_same_cluster(path, &stored, preset)?;
+        check_same_cluster(path, &description, &stored, preset, arguments)?;
         Ok(Self {
             path: absolute,
             preset: stored,
@@ -140,66 +142,6 @@ fn remove(path: &Path, made: &[PathBuf]) {
     }
 }
 
-/// Refuses to resume a cluster with a different preset.
-fn check_same_cluster(path: &Path, stored: &Preset, given: &Preset) -> Result<(), CliError> {
-    let Some(difference) = difference(stored, given) else { return Ok(()) };
-    Err(CliError::Usage(sanitize(&format!(
-        "--data-dir {}: its cluster was created with {difference}. To resume it, omit PRESET, --set, --seed and --transport. For a \
-         new cluster, choose another directory",
-        path.display()
-    ))))
-}
-
-/// What sets the stored preset apart from the given one: `seed = 1, not 2`.
-fn difference(stored: &Preset, given: &Preset) -> Option<String> {
-    let texts = [stored, given].map(|preset| portable_text(&without_notes(preset)));
-    let networks = [stored, given].map(|preset| preset.topology.file().map(|file| file.hash()));
-    if texts[0] == texts[1] {
-        return (networks[0] != networks[1]).then(|| "another network file".to_owned());
-    }
-    if stored.name != given.name {
-        return Some(format!("another preset ({}, not {})", stored.name, given.name));
-    }
-
-    let [stored, given] = texts.map(|text| text.parse::<toml::Table>().unwrap_or_default());
-    Some(first_difference("", &stored, &given).unwrap_or_else(|| "other settings".to_owned()))
-}
-
-/// `prefix` is the path of the two tables, such as `links.`.
-fn first_difference(prefix: &str, stored: &toml::Table, given: &toml::Table) -> Option<String> {
-    let key = stored.keys().chain(given.keys()).find(|key| stored.get(*key) != given.get(*key))?;
-    let path = format!("{prefix}{key}");
-    let empty = toml::Table::new();
-
-    match (stored.get(key), given.get(key)) {
-        (Some(Value::Table(stored)), Some(Value::Table(given))) => first_difference(&format!("{path}."), stored, given),
-        (Some(Value::Table(stored)), None) => first_difference(&format!("{path}."), stored, &empty),
-        (None, Some(Value::Table(given))) => first_difference(&format!("{path}."), &empty, given),
-        (Some(Value::Array(_)), _) | (_, Some(Value::Array(_))) => Some(format!("other entries in {path}")),
-        (Some(stored), Some(given)) => Some(format!("{path} = {stored}, not {given}")),
-        (Some(stored), None) => Some(format!("{path} = {stored}")),
-        (None, given) => Some(format!("the default {path}, not {}", given?)),
-    }
-}
-
-/// A preset without what only presents its run, which any release may change in a built-in one.
-fn without_notes(preset: &Preset) -> Preset {
-    let faults = preset.triggers.iter().filter(|trigger| trigger.fault.is_some());
-    let triggers =
-        faults.map(|trigger| Trigger { scene: Scene::default(), name: None, after: None, before: None, ..trigger.clone() });
-    Preset {
-        title: String::new(),
-        about: String::new(),
-        headline: None,
-        speed: None,
-        story: Vec::new(),
-        triggers: triggers.collect(),
-        stage: Vec::new(),
-        main_panel: None,
-        ..preset.clone()
-    }
-}
-
 /// Refuses a data directory for a single node if a cluster keeps its own files there, unless it already holds a node.
 pub(crate) fn check_room_for_node(path: &Path) -> Result<(), CliError> {
     let Some(cluster) = ClusterPath::of(path) else { return Ok(()) };
@@ -240,7 +182,7 @@ fn check_is_empty(path: &Path) -> Result<(), CliError> {
     }
 }
 
-fn create(path: &Path, preset: &Preset) -> Result<Description, String> {
+fn create(path: &Path, preset: &Preset, arguments: &PresetArguments) -> Result<Description, String> {
     if let Some(file) = preset.topology.file() {
         let copied = fs::read(file.path()).and_then(|bytes| replace_file(&path.join(NETWORK_FILE), &bytes));
         copied.map_err(|error| format!("cannot copy {} to {}: {error}", file.path().display(), path.display()))?;
@@ -248,7 +190,7 @@ fn create(path: &Path, preset: &Preset) -> Result<Description, String> {
 
     let now = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default();
     let start_ms = u64::try_from(now.as_millis()).unwrap_or(u64::MAX);
-    let description = Description::new(path, preset.name.clone(), portable_text(preset), start_ms);
+    let description = Description::new(path, preset.name.clone(), portable_text(preset), arguments.clone(), start_ms);
     description.write(path)?;
     Ok(description)
 }
