@@ -1,7 +1,6 @@
 //! `rumormill lesson`: plays the lessons of the documentation. Their pages are the only source of the texts and commands.
 
 use crate::error::CliError;
-use crate::output::blocking::Blocking;
 use crate::output::{wrap, write_stdout};
 use crate::own_path::own_path;
 use crate::session::display::configured_options;
@@ -11,8 +10,9 @@ use crate::study::compare::{Column, figures_side_by_side};
 use rumormill_scenario::preset::lessons::{self, Lesson, plain};
 use rumormill_scenario::preset_change;
 use rumormill_scenario::values::shell;
+use rumormill_ui::terminal::Blocking;
 use rumormill_ui::{Switching, ThemeName};
-use std::io::{self, IsTerminal, Write as _};
+use std::io::{self, BufRead as _, IsTerminal, Write as _};
 use std::path::Path;
 use std::process::{Command, ExitCode, Stdio};
 
@@ -91,7 +91,7 @@ pub(super) fn run(arguments: &LessonArguments, shutdown: Shutdown) -> Result<Exi
     let mut prediction = String::new();
     if !arguments.headless && io::stdin().is_terminal() && io::stdout().is_terminal() {
         write_stdout(&prompt(lesson.hint, columns()));
-        io::stdin().read_line(&mut prediction).map_err(failed)?;
+        Blocking(io::stdin().lock()).read_line(&mut prediction).map_err(failed)?;
         let theme = arguments.theme.iter().flat_map(|theme| ["--theme".to_owned(), theme.to_string()]);
         let mut program = this_program().map_err(failed)?;
         program.args(["lesson", &number.to_string(), "--dashboard"]).args(&tried).args(theme);

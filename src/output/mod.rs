@@ -5,7 +5,6 @@
 //!
 //! Text from files, peers and servers can contain escape sequences, so both streams get it with its control characters escaped.
 
-pub(crate) mod blocking;
 pub(crate) mod file;
 pub(crate) mod guard;
 pub(crate) mod junit;
@@ -21,7 +20,7 @@ use rumormill_scenario::values::shell;
 use standard::{Backpressure, to_stderr, to_stdout};
 use std::fmt;
 use std::io::{self, ErrorKind, IsTerminal};
-use std::sync::Mutex;
+use std::sync::{LazyLock, Mutex};
 
 /// Like `eprintln!`, but does not panic if the terminal was closed. The commands in its advice are made [runnable](shell::runnable).
 pub(crate) fn write_stderr(message: fmt::Arguments<'_>) {
@@ -68,21 +67,21 @@ fn write_unchanged(text: &str) {
     check_stdout(to_stdout(text.as_bytes(), Backpressure::Wait));
 }
 
-/// Reports that standard output could not be written, except to a closed pipe or window.
+/// Whether standard output was a terminal when the program started. Systems differ in what they say about a closed one.
+static HAD_TERMINAL: LazyLock<bool> = LazyLock::new(|| io::stdout().is_terminal());
+
+/// Call it at the start, while the window is still open.
+pub(crate) fn note_terminal() {
+    LazyLock::force(&HAD_TERMINAL);
+}
+
+/// Reports that standard output could not be written, except to a closed pipe, or to a terminal, which fails only once it's closed.
 pub(crate) fn check_stdout(result: io::Result<()>) {
     if let Some(error) = result.err().filter(is_lost)
-        && !is_window_closed()
+        && !*HAD_TERMINAL
     {
         report_lost_output(format!("cannot write to standard output: {error}"));
     }
-}
-
-/// A write fails with EIO on a broken disk too, but only a closed terminal gives that error for its modes.
-fn is_window_closed() -> bool {
-    #[cfg(unix)]
-    return matches!(rustix::termios::tcgetattr(io::stdout()), Err(rustix::io::Errno::IO));
-    #[cfg(not(unix))]
-    false
 }
 
 /// Aligns the cells of a table: to the right in the columns for which `is_right` returns true.

@@ -1,8 +1,8 @@
 //! Standard output and standard error as [`Stream`]s.
 
-use super::blocking::Blocking;
 use super::stream::Stream;
 use rumormill_scenario::values::format::plural;
+use rumormill_ui::terminal::Blocking;
 use std::io::{self, IsTerminal, Write};
 use std::sync::LazyLock;
 use std::sync::atomic::{AtomicU64, Ordering};

@@ -3,9 +3,9 @@
 //! A blocked write can't be canceled, so a thread does the writing, and the others only wait for that thread. They wait for as long
 //! as the reader takes, until the user asks the program to end. The reader then gets a grace period, and is abandoned after it.
 
-use super::blocking::Blocking;
 use rumormill_node::util::lock;
 use rumormill_scenario::recording::destination;
+use rumormill_ui::terminal::Blocking;
 use std::collections::VecDeque;
 use std::io::{self, ErrorKind, Write};
 use std::path::Path;

@@ -4,7 +4,6 @@ use super::SNAPSHOT_INTERVAL;
 use super::display::{DisplayArguments, start_dashboard, wait_for_dashboard};
 use crate::error::CliError;
 use crate::live_run::RunSlot;
-use crate::output::blocking::Blocking;
 use crate::output::mixup::{self, Wanted};
 use crate::output::report::{self, write_error};
 use crate::output::standard::Backpressure;
@@ -21,6 +20,7 @@ use rumormill_scenario::state::model::{HostCommand, Snapshot};
 use rumormill_scenario::state::{Format, Record, RunEvent, RunState};
 use rumormill_scenario::values::format::{format_duration, plural};
 use rumormill_ui::Switching;
+use rumormill_ui::terminal::Blocking;
 use std::fs::File;
 use std::io::{self, BufRead, BufReader, BufWriter, Read, Write};
 use std::path::Path;
@@ -190,7 +190,7 @@ impl<'a> Replay<'a> {
 fn unpack(path: &Path) -> Result<Option<NamedTempFile>, CliError> {
     let failed = |error: io::Error| recording_error(path, &error.into());
     let mut input: Box<dyn BufRead> = match path {
-        path if path == Path::new("-") => Box::new(io::stdin().lock()),
+        path if path == Path::new("-") => Box::new(Blocking(io::stdin().lock())),
         _ => Box::new(BufReader::new(File::open(path).map_err(failed)?)),
     };
     let is_compressed = input.fill_buf().map_err(failed)?.starts_with(&GZIP);

@@ -7,7 +7,8 @@ use rumormill_node::chain::AccountId;
 use rumormill_node::util::sanitize;
 use rumormill_scenario::state::{fee_warning, lag_warning};
 use rumormill_scenario::values::format::{coins, id_prefix};
-use std::io::{self, IsTerminal};
+use rumormill_ui::terminal::Blocking;
+use std::io::{self, BufRead as _, IsTerminal};
 
 /// Warns if the node is far behind its peers. Returns whether it is.
 pub(crate) async fn warn_of_lag(client: &Client) -> Result<bool, CliError> {
@@ -63,7 +64,9 @@ pub(crate) fn is_interactive() -> bool {
 pub(crate) fn confirm(question: &str) -> Result<(), CliError> {
     eprint!("{question} [y/N] ");
     let mut answer = String::new();
-    io::stdin().read_line(&mut answer).map_err(|error| CliError::Runtime(format!("cannot read the answer: {error}")))?;
+    Blocking(io::stdin().lock())
+        .read_line(&mut answer)
+        .map_err(|error| CliError::Runtime(format!("cannot read the answer: {error}")))?;
     match answer.trim().to_ascii_lowercase().as_str() {
         "y" | "yes" => Ok(()),
         _ => Err(CliError::Runtime("nothing was paid".to_owned())),

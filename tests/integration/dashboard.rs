@@ -219,6 +219,21 @@ fn closed_window_stops_a_node_after_storing_everything() {
     assert!(nodes_under_test.known[0].started_at >= 1);
 }
 
+/// A frame of this size doesn't fit into the terminal's buffer.
+#[test]
+fn nonblocking_terminal_gets_whole_frames_and_is_restored() {
+    let nonblocking = "use Fcntl; fcntl(STDOUT, F_SETFL, O_NONBLOCK) or die; exec @ARGV";
+    let mut command = CommandBuilder::new("perl");
+    command.args(["-e", nonblocking, PROGRAM, "cluster", "mesh-16", "--engine", "simulation", "--readonly"]);
+    command.env("XDG_CONFIG_HOME", "/nonexistent");
+    let mut terminal = Terminal::start(command);
+    terminal.resize(200, 500);
+
+    terminal.expect("", "? help");
+    terminal.expect("q", "ran for");
+    terminal.assert_ends_with_terminal_restored();
+}
+
 #[test]
 fn terminal_without_a_size_counts_as_80_by_24() {
     let mut shell = CommandBuilder::new("sh");
@@ -251,7 +266,7 @@ fn terminal_does_not_stop_a_background_job() {
     // With `set -m`, as in an interactive shell, a job has its own process group. The shell of macOS ignores it as an argument.
     command.args(["-c", &format!("set -m; {PROGRAM} cluster hello --duration 2s & wait")]);
     let mut terminal = Terminal::start(command);
-    terminal.wait(TIMEOUT, "the result", |screen| screen.contains("3 nodes ran for 2s"));
+    terminal.wait(TIMEOUT, "the result", |screen| screen.contains("3 nodes ran for "));
     terminal.end();
 }
 

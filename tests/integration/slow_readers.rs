@@ -96,6 +96,28 @@ fn nonblocking_pipe_gets_everything() {
 }
 
 #[test]
+fn replay_waits_for_a_nonblocking_pipe() {
+    let home = tempfile::tempdir().unwrap();
+    let home = home.path();
+    output_of(home, &format!("{SIMULATION} --record run.jsonl"));
+    let recording = std::fs::read(home.join("run.jsonl")).unwrap();
+
+    let (reader, mut writer) = io::pipe().unwrap();
+    rustix::io::ioctl_fionbio(&reader, true).unwrap();
+    let mut command = program(home);
+    command.args(["replay", "-", "--headless", "--speed", "100x"]).stdin(reader).stdout(Stdio::null()).stderr(Stdio::piped());
+    let mut replay = Background(command.spawn().unwrap());
+    drop(command);
+
+    // In such small writes, the pipe keeps running empty.
+    for piece in recording.chunks(1) {
+        writer.write_all(piece).unwrap();
+    }
+    drop(writer);
+    assert_eq!(end(&mut replay, "replay"), (Some(0), String::new()));
+}
+
+#[test]
 fn warning_counts_the_lines_that_a_signal_cuts_off() {
     let home = tempfile::tempdir().unwrap();
     let home = home.path();

@@ -28,7 +28,7 @@ pub(super) fn ask(options: &Options) -> io::Result<bool> {
         return Ok(false);
     }
 
-    let mut out = io::stdout();
+    let mut out = super::output();
     out.write_all(QUESTION)?;
     out.flush()?;
     Ok(true)

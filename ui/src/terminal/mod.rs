@@ -1,10 +1,13 @@
 //! Runs the dashboard on a terminal, and restores the terminal however it ends.
 
 mod background;
+mod blocking;
 mod compat;
 mod job_control;
 pub(crate) mod keyboard;
 
+#[doc(hidden)]
+pub use blocking::Blocking;
 pub use compat::{run, show};
 
 use crate::app::App;
@@ -55,6 +58,10 @@ static RESUMED: AtomicBool = AtomicBool::new(false);
 /// The dashboard has changed the terminal and not restored it.
 static ACTIVE: AtomicBool = AtomicBool::new(false);
 
+fn output() -> impl Write {
+    Blocking(io::stdout())
+}
+
 /// Restores the terminal if the dashboard has changed it. Can be called from any thread and several times. The program's panic hook
 /// has to call it before it prints, since the dashboard would hide the message.
 pub fn restore_terminal() {
@@ -62,7 +69,7 @@ pub fn restore_terminal() {
     if !ACTIVE.swap(false, Ordering::SeqCst) || job_control::is_in_background() {
         return;
     }
-    let mut out = io::stdout();
+    let mut out = output();
     // If one step fails, the others are still needed. The first one writes nothing, so it works on a frozen terminal too.
     let _ = terminal::disable_raw_mode();
     let _ = execute!(out, terminal::EndSynchronizedUpdate);
@@ -107,7 +114,7 @@ fn enter(has_mouse: bool) -> io::Result<()> {
     // Set first, so that a partial setup is undone too.
     ACTIVE.store(true, Ordering::SeqCst);
     terminal::enable_raw_mode()?;
-    let mut out = io::stdout();
+    let mut out = output();
     execute!(out, terminal::EnterAlternateScreen, EnableBracketedPaste, cursor::Hide)?;
     if has_mouse {
         execute!(out, EnableMouseCapture)?;
@@ -197,13 +204,13 @@ impl<'a> Dashboard<'a> {
         let mut keyboard = Keyboard::new();
         let inputs = if background::ask(&options)? { keyboard.await_background()? } else { Vec::new() };
         let adapts_theme = options.theme == ThemeName::Default && options.colors != ColorDepth::Sixteen;
-        let output: Box<dyn Write> = Box::new(io::stdout());
+        let out: Box<dyn Write> = Box::new(output());
         // Otherwise ratatui would ask for the size itself, and take 0x0 literally.
         let viewport = Viewport::Fixed(Rect::ZERO);
 
         let mut dashboard = Self {
             program,
-            screen: Terminal::with_options(CrosstermBackend::new(output), TerminalOptions { viewport })?,
+            screen: Terminal::with_options(CrosstermBackend::new(out), TerminalOptions { viewport })?,
             size: CLEAR,
             has_mouse: options.mouse,
             adaptive_colors: adapts_theme.then_some(options.colors),
@@ -303,9 +310,9 @@ impl<'a> Dashboard<'a> {
 
     fn draw(&mut self) -> io::Result<()> {
         // The terminal shows the frame only when it is complete.
-        queue!(io::stdout(), terminal::BeginSynchronizedUpdate)?;
+        queue!(output(), terminal::BeginSynchronizedUpdate)?;
         self.screen.draw(|frame| self.app.draw(frame.area(), frame.buffer_mut()))?;
-        execute!(io::stdout(), terminal::EndSynchronizedUpdate)?;
+        execute!(output(), terminal::EndSynchronizedUpdate)?;
         self.last_frame = Some(Instant::now());
         self.needs_redraw = false;
         Ok(())
@@ -374,11 +381,11 @@ fn copy_to_clipboard(text: String) -> io::Result<()> {
     if env::var_os("STY").is_some() {
         let mut plain = Vec::new();
         execute!(plain, sequence)?;
-        let mut out = io::stdout();
+        let mut out = output();
         out.write_all(&through_screen(&plain))?;
         out.flush()?;
     } else {
-        execute!(io::stdout(), sequence)?;
+        execute!(output(), sequence)?;
     }
     // A program can take long or never end.
     thread::Builder::new().name("clipboard".to_owned()).spawn(move || {
