@@ -197,6 +197,7 @@ pub fn main() -> ExitCode {
 /// All subcommands and options work, such as `cluster mesh-16`, except `cluster --processes`.
 pub fn main_with(protocols: ProtocolFactories) -> ExitCode {
     crate::output::time_zone::note_start();
+    crate::output::note_terminal();
     if let Some(command) = invocation::detect() {
         shell::set_program(command);
     }
@@ -214,6 +215,7 @@ pub fn main_with(protocols: ProtocolFactories) -> ExitCode {
 
     // A thread that still waits for a program has not dropped it.
     crate::program::end_all();
+    crate::session::stop_request::finish();
     warn_of_dropped_lines();
     let exit_code = result.unwrap_or_else(|error| {
         let text = error.to_string();

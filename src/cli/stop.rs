@@ -45,7 +45,7 @@ Examples:
     rumormill stop lab
 
 The exit code is 0 once its ports and its directory are free, even if it had stopped already.
-It's 1 if it couldn't save everything.";
+It's 1 if it couldn't save its blocks, its report or its recording.";
 
 pub(super) fn run(arguments: &StopArguments) -> Result<ExitCode, CliError> {
     let node = arguments.node.as_deref().or(arguments.node_option.as_deref());
@@ -166,7 +166,7 @@ impl Target {
         };
 
         let is_answered = wait_until(ANSWER_TIMEOUT, &|| !path.exists() || !is_in_use(&self.directory));
-        // It is gone unless the process has ended by itself, or hasn't answered.
+        // It is gone unless the process hasn't answered, or has ended first. That counts as having stopped already.
         let _ = fs::remove_file(&path);
         if !is_answered {
             return Err(self.failure("it doesn't respond, so it's frozen or of an earlier release"));

@@ -1,5 +1,6 @@
 //! The recording of a session, in a file or a stream.
 
+use super::stop_request;
 use crate::output::report_lost_output;
 use crate::output::stream::Stream;
 use flate2::Compression;
@@ -34,7 +35,9 @@ impl Recording {
 
     pub(super) fn finish(self, end: Time) {
         if let Err(problem) = self.recorder.finish_within(end, self.timeout) {
-            report_lost_output(format!("the recording is incomplete: {problem}"));
+            let reason = format!("the recording is incomplete: {problem}");
+            stop_request::note_unsaved(reason.clone());
+            report_lost_output(reason);
         }
     }
 }

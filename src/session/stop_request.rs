@@ -4,9 +4,11 @@
 //! another process by mistake. Unlike an RPC method, it needs no server, and only those who may write there can use it.
 //!
 //! 1. The command creates [`STOP_FILE`], and keeps it open.
-//! 2. The process locks the file, removes it, and shuts down.
-//! 3. If it can't save everything, it writes the reason into the file. Release 0.1.4 neither writes nor reads that.
-//! 4. The system releases that lock when the process ends, along with its ports. The command waits for that.
+//! 2. The process locks the file, writes [`NOT_SAVED`] into it, removes it, and shuts down.
+//! 3. After its last write, it empties the file, or writes the reason why something isn't saved.
+//! 4. The system releases the lock when the process ends, along with its ports. The command waits for that.
+//!
+//! Only an empty file means success, because the `stop` of 0.1.6 takes any text for a failure. Release 0.1.4 neither writes nor reads it.
 //!
 //! A process also takes requests in its directory on the list of running servers, because it may have no data directory, or lose it.
 
@@ -22,14 +24,28 @@ use std::time::Duration;
 
 pub(crate) const STOP_FILE: &str = "stop-request";
 const POLL: Duration = Duration::from_millis(200);
+/// The answer that remains if the process is killed.
+const NOT_SAVED: &str = "its process ended while it was saving";
 
 /// It is never dropped, because the locks have to outlast everything else that the process holds.
-static ACCEPTED: Mutex<Accepted> = Mutex::new(Accepted { requests: Vec::new(), answer: String::new() });
+static ACCEPTED: Mutex<Accepted> = Mutex::new(Accepted { requests: Vec::new(), unsaved: None, has_finished: false });
 
 struct Accepted {
     requests: Vec<File>,
-    /// Empty unless something isn't saved.
-    answer: String,
+    /// The first reason why something isn't saved.
+    unsaved: Option<String>,
+    /// Whether the process has made its last write.
+    has_finished: bool,
+}
+
+impl Accepted {
+    /// A full disk may have no room for the text, but the length takes none, and tells that there is an answer.
+    fn answer(&self, mut request: &File) {
+        let default = if self.has_finished { "" } else { NOT_SAVED };
+        let answer = self.unsaved.as_deref().unwrap_or(default);
+        let _ = request.set_len(answer.len() as u64);
+        let _ = request.rewind().and_then(|()| request.write_all(answer.as_bytes()));
+    }
 }
 
 /// Takes requests in a directory that this process has locked, until the process ends.
@@ -51,28 +67,18 @@ pub(crate) fn listen_beside(server: Option<&RpcServer>, shutdown: Shutdown) -> R
     poll(Box::new(accept_listed), shutdown)
 }
 
-/// Sets the answer for the case that the process is killed before [`finish_saving`].
-pub(super) fn begin_saving() {
-    set_answer("its process ended while it was saving".to_owned());
+/// Makes `stop` fail, because something that the process was to write is missing.
+pub(super) fn note_unsaved(reason: String) {
+    lock(&ACCEPTED).unsaved.get_or_insert(reason);
 }
 
-/// Tells those who wait for the end why something isn't saved, if that is so.
-pub(super) fn finish_saving(error: Option<String>) {
-    set_answer(error.unwrap_or_default());
-}
-
-fn set_answer(answer: String) {
+/// Gives the requests their final answer. Call it after the last write of the process.
+pub(crate) fn finish() {
     let mut accepted = lock(&ACCEPTED);
+    accepted.has_finished = true;
     for request in &accepted.requests {
-        write_answer(request, &answer);
+        accepted.answer(request);
     }
-    accepted.answer = answer;
-}
-
-/// A full disk may have no room for the text, but the length takes none, and tells that there is an answer.
-fn write_answer(mut request: &File, answer: &str) {
-    let _ = request.set_len(answer.len() as u64);
-    let _ = request.rewind().and_then(|()| request.write_all(answer.as_bytes()));
 }
 
 fn poll(accept: Box<dyn Fn() -> io::Result<()> + Send>, shutdown: Shutdown) -> Result<(), CliError> {
@@ -96,10 +102,11 @@ fn accept(inbox: &Inbox) -> io::Result<()> {
         request => request?,
     };
     let _ = request.lock();
-    inbox.remove_request()?;
 
+    // The answer comes first, because the command takes a removed request for an accepted one.
     let mut accepted = lock(&ACCEPTED);
-    write_answer(&request, &accepted.answer);
+    accepted.answer(&request);
+    inbox.remove_request()?;
     accepted.requests.push(request);
     Ok(())
 }
@@ -142,5 +149,24 @@ impl Inbox {
 
     fn remove_request(&self) -> io::Result<()> {
         std::fs::remove_file(&self.0)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn request_says_not_saved_from_its_acceptance_to_the_last_write() {
+        let directory = tempfile::tempdir().unwrap();
+        let path = directory.path().join(STOP_FILE);
+        let request = File::create_new(&path).unwrap();
+
+        accept(&Inbox::open(directory.path()).unwrap()).unwrap();
+        assert!(!path.exists());
+        assert_eq!(request.metadata().unwrap().len(), NOT_SAVED.len() as u64);
+
+        finish();
+        assert_eq!(request.metadata().unwrap().len(), 0);
     }
 }

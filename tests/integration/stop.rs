@@ -114,6 +114,43 @@ fn node_that_could_not_save_is_named() {
     }
 }
 
+#[test]
+fn report_that_cannot_be_written_is_a_failure() {
+    let home = lab::home();
+    let home = home.path();
+    fs::create_dir(home.join("out")).unwrap();
+
+    let _saved = up(home, "lab", "lab.toml --report out/report.json");
+    output_of(home, "stop lab");
+    assert!(home.join("out/report.json").exists());
+
+    let _unsaved = up(home, "lab", "--report out/report.json");
+    fs::remove_dir_all(home.join("out")).unwrap();
+    fs::write(home.join("out"), "in the way").unwrap();
+    let error = error_of(home, "stop lab", 1);
+    assert!(error.contains("couldn't save everything: --report"), "{error}");
+}
+
+/// A limit on the size of files stands in for a full disk. The node keeps everything else in memory.
+#[cfg(unix)]
+#[test]
+fn incomplete_recording_is_a_failure() {
+    use std::process::{Command, Stdio};
+
+    let home = lab::home();
+    let home = home.path();
+    let limited = "trap '' XFSZ; ulimit -f 8; exec \"$0\" node 0 --ephemeral --no-mine --name ann --headless --record run.jsonl";
+    let mut command = Command::new("sh");
+    command.args(["-c", limited, env!("CARGO_BIN_EXE_rumormill")]).current_dir(home);
+    command.env("XDG_DATA_HOME", home).env("XDG_CONFIG_HOME", home);
+    let _node = Background(command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null()).spawn().unwrap());
+
+    output_of(home, "status ann --wait");
+    output_of(home, "rpc mining_mine blocks=30 --node ann");
+    let error = error_of(home, "stop ann", 1);
+    assert!(error.contains("couldn't save everything: the recording is incomplete"), "{error}");
+}
+
 /// The test takes the part of the node.
 #[cfg(unix)]
 #[test]

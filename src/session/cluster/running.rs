@@ -109,10 +109,11 @@ impl RunningCluster {
         // The links that close as the nodes stop aren't news.
         self.session.outputs.close_brief();
 
-        stop_request::begin_saving();
         self.backend.stop();
         let unsaved = unsaved(plan, site, &self.backend.take_failed());
-        stop_request::finish_saving(unsaved.clone());
+        if let Some(reason) = &unsaved {
+            stop_request::note_unsaved(reason.clone());
+        }
 
         let end = self.session.info.start + self.backend.elapsed();
         self.session.close(end);

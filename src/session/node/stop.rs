@@ -22,9 +22,10 @@ pub(super) async fn stop(
         server.withdraw();
     }
 
-    stop_request::begin_saving();
     let last_commit = running.node.stop().await;
-    stop_request::finish_saving(last_commit.as_ref().err().map(StopError::to_string));
+    if let Err(error) = &last_commit {
+        stop_request::note_unsaved(error.to_string());
+    }
 
     let failure = match (shutdown.failure(), &last_commit) {
         (Some(cause), _) => Some(cause.to_owned()),
