@@ -177,43 +177,57 @@ fn only_an_unexpected_exit_is_a_failure() {
     backend.stop();
 }
 
-const KILLED: &str = r#"
-title = "Killed"
-about = "A real kill."
-duration = "12s"
-seed = 3
+/// Has n0 mine a block, and waits until n2 has reached a height above `height`. Returns that height.
+fn grow(backend: &mut SocketBackend, events: &Receiver<(u32, Event)>, mut height: u64) -> u64 {
+    backend.control(0, NodeAction::Command(proto::Command::MineBlock)).unwrap();
+    wait_for(events, "n2 gets a block", |node, event| match event {
+        Event::TipChanged { height: new, .. } if node == 2 && *new > height => {
+            height = *new;
+            true
+        }
+        _ => false,
+    });
+    height
+}
 
-[nodes]
-count = 3
-mining = { nodes = "n0", tries_per_second = 2000, block_time = "500ms" }
+/// Kills n2 and starts it again. Returns the height at which it starts.
+fn kill_and_restart(backend: &mut SocketBackend, events: &Receiver<(u32, Event)>) -> u64 {
+    backend.control(2, NodeAction::Kill).unwrap();
+    backend.control(2, NodeAction::Start).unwrap();
 
-[topology]
-kind = "line"
-
-[[timeline]]
-at = "4s"
-fault = { kill = "n2", for = "4s" }
-
-[[expect]]
-what = "same-tip"
-"#;
+    let mut stored = 0;
+    wait_for(events, "n2 starts", |node, event| match event {
+        Event::Stopped => panic!("n{node} has shut down"),
+        Event::Started { height, .. } if node == 2 => {
+            stored = *height;
+            true
+        }
+        _ => false,
+    });
+    stored
+}
 
 #[test]
 fn killed_node_restarts_from_its_store() {
     let directory = tempfile::tempdir().unwrap();
-    let preset = directory.path().join("killed.toml");
-    std::fs::write(&preset, KILLED).unwrap();
-    let data = tempfile::tempdir().unwrap();
-    let (code, lines, errors) = run(data.path(), preset.to_str().unwrap(), &[]);
-    assert_eq!((code, errors.as_str()), (Some(0), ""), "{:?}", lines.last());
-    let of = |kind: &'static str| lines.iter().filter(move |line| line["node"] == "n2" && line["event"] == kind);
-    let heights: Vec<_> = of("started").map(|line| line["height"].as_u64().unwrap()).collect();
-    assert!(heights.len() == 2 && heights[0] == 0 && heights[1] > 0, "it started at {heights:?}");
-    assert_eq!(of("stopped").count(), 1, "a killed node must not shut down");
-    let verdict = lines.last().unwrap();
-    // The miner doesn't stop, so the run can end while a block is on its way. The expectation allows for that, unlike `agreed`.
-    assert_eq!(verdict["verdict"], "met", "{verdict}");
-    assert!(verdict["heights"][2].as_u64() > Some(heights[1]), "{verdict}");
+    let (mut backend, _, events) = start_backend(directory.path());
+
+    // No event says that a block is stored, so each attempt gives the disk twice as many blocks' time as the last.
+    let mut height = 0;
+    let mut stored = 0;
+    for blocks in [4, 8, 16, 32, 64] {
+        for _ in 0..blocks {
+            height = grow(&mut backend, &events, height);
+        }
+        stored = kill_and_restart(&mut backend, &events);
+        if stored > 0 {
+            break;
+        }
+    }
+    assert!(stored > 0, "it has lost all of its {height} blocks");
+
+    grow(&mut backend, &events, height.max(stored));
+    assert_eq!(backend.take_failed(), []);
 }
 
 #[test]

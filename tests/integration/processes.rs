@@ -136,7 +136,7 @@ fn runs_without_stored_data_need_no_directory() {
     let mut command = without_home();
     command.args(["cluster", "hello", "--rpc", "--headless", "--duration", "1s"]);
     let (_, output, errors) = run(command);
-    assert!(output.contains("ran for 1s") && errors.contains("JSON-RPC on http://"), "{output}{errors}");
+    assert!(output.contains("3 nodes ran for ") && errors.contains("JSON-RPC on http://"), "{output}{errors}");
 }
 
 #[test]
