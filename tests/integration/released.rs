@@ -461,6 +461,76 @@ fn cluster_that_stopped_during_a_ban_resumes_with_all_its_links() {
 }
 
 #[test]
+fn unfinished_reorg_returns_its_payments_and_its_node_fills_the_hole_of_another() {
+    const TIP: &str = "0002126a59f296d5fd9db5ee2652d7cf949e26cbd7fa6e5ab59ca060120724db";
+
+    let home = tempfile::tempdir().unwrap();
+    let home = home.path();
+    copy_key(&released("df176b09/wallet-plain"), &home.join("wallet"));
+    assert_eq!(restore(&released("df176b09/reorg"), &home.join("reorg")), 1);
+    assert!(output_of(home, "store check reorg").contains("338 blocks up to height 200"));
+
+    let _reorg = start_in(home, "node 0 --data-dir reorg --no-mine");
+    let status = result_when(home, "node_status --node reorg", |status| status["mempool"] == 3);
+    assert!(status["id"].as_str().unwrap().starts_with("97859f24"), "{status}");
+    assert_eq!(status["tip"], TIP);
+
+    assert_eq!(restore(&released("df176b09/hole"), &home.join("hole")), 1);
+    let (code, _, errors) = run_in(home, "store check hole");
+    assert_eq!(code, Some(1));
+    assert!(errors.contains("missing 108 of its blocks, which the node fetches again"), "{errors}");
+    assert!(!errors.contains("reset"), "{errors}");
+
+    let _hole = start_in(home, &format!("node 0 {} --data-dir hole --no-mine", status["address"].as_str().unwrap()));
+    result_when(home, &format!("chain_history account={ACCOUNT} --node hole"), |history| history["first_block"] == 1);
+    stop_and_check_journal(home, "df176b09", "hole");
+    assert!(output_of(home, "store check hole").contains("up to height 200"));
+
+    assert_eq!(output_of(home, "balance --wallet wallet --node reorg"), "100.00\n");
+    output_of(home, "rpc mining_mine --node reorg");
+    assert_eq!(output_of(home, "balance --wallet wallet --node reorg"), "84.47\n");
+}
+
+#[test]
+fn node_that_has_gone_offline_keeps_its_chain_and_its_recording() {
+    let home = tempfile::tempdir().unwrap();
+    let home = home.path();
+    restore(&released("df176b09/node"), &home.join("node"));
+    assert!(output_of(home, "store check node").contains("6 blocks up to height 5"));
+
+    let _node = start_in(home, "node 0 --data-dir node --no-mine");
+    let status = result_when(home, "node_status --node node", |status| status["height"] == 5);
+    assert!(status["id"].as_str().unwrap().starts_with("71794121"), "{status}");
+    assert_eq!(status["tip"], "0001abe0a9d292a5870121fa90504192b298a052f2fe04f092eb6746c8fc8999");
+    stop_and_check_journal(home, "df176b09", "node");
+
+    let events = end_of(&released("df176b09/own-faults.jsonl.gz")).events;
+    assert!(events.iter().any(|event| event.text == "fault #2: offline for 30s"), "{events:?}");
+}
+
+#[test]
+fn cluster_with_a_skipped_expectation_resumes_with_and_without_its_command() {
+    let home = tempfile::tempdir().unwrap();
+    let home = home.path();
+    copy_key(&released("df176b09/wallet-plain"), &home.join("wallet"));
+    assert_eq!(restore(&released("df176b09/cluster"), &home.join("lab")), 4);
+    forget_ports(&home.join("lab"));
+
+    let first = up(home, "lab", "ring-8 --set nodes.count=3 --set topology.kind=line");
+    for (node, id) in [("n0", "ed670639"), ("n1", "a53390c8"), ("n2", "41414e53")] {
+        let status = result_when(home, &format!("node_status --node lab/{node}"), |status| status["height"] == 2);
+        assert!(status["id"].as_str().unwrap().starts_with(id), "{status}");
+        assert_eq!(status["tip"], "000272a6f5723fcde534b1a95c4ae909178671199b5f98cba9e9c69ea6ed1746", "{node}");
+    }
+    assert_eq!(output_of(home, "balance --wallet wallet --node lab/n0"), "100.00\n");
+    drop(first);
+
+    let _second = up(home, "lab", "");
+    output_of(home, "rpc mining_mine --node lab/n0");
+    assert_eq!(output_of(home, "balance --wallet wallet --node lab/n0"), "98.99\n");
+}
+
+#[test]
 fn votes_of_a_validator_are_read() {
     let directory = tempfile::tempdir().unwrap();
     unpack(&released("0836bf16/node/chain.redb.gz"), &directory.path().join("chain.redb"));
@@ -479,6 +549,7 @@ fn wallets_have_the_same_accounts() {
         ("f7991058/wallet-plain", "f68511e3"),
         ("5eca01ca/wallet-plain", "7cb0bad8"),
         ("ada31713/wallet-plain", "233072e5"),
+        ("df176b09/wallet-plain", "d7df3f85"),
     ] {
         let wallet = directory.path().join(account);
         copy_key(&released(name), &wallet);

@@ -52,7 +52,8 @@ fn reports_have_all_fields_of_earlier_releases() {
     let hello = "hello --engine simulation --duration 20s";
     let with_fault =
         format!("{hello} --set traffic.messages_per_second=1 --set \"timeline=[{{at='9s', fault={{kill='n2', for='2s'}}}}]\"");
-    for arguments in [hello, &with_fault, "double-spend --duration 2m"] {
+    let with_skipped_expectation = "ring-8 --engine simulation --set nodes.count=3 --set topology.kind=line --duration 20s";
+    for arguments in [hello, &with_fault, with_skipped_expectation, "double-spend --duration 2m"] {
         let directory = run_in_copy(&format!("cluster {arguments} --headless --report today.json"));
         today.extend(fields(&read(&directory.path().join("today.json")), ""));
     }
