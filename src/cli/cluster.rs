@@ -270,7 +270,11 @@ impl ClusterArguments {
         if let (None, Some(path)) = (&self.preset, &self.data_dir)
             && let Some(description) = Description::read(path)?
         {
-            return description.preset(path, &self.set);
+            // The command may have created the cluster from the default preset, with changes that apply only to that.
+            let stored = description.preset(path, &self.set);
+            if stored.is_ok() || self.set.is_empty() || description.name != DEFAULT {
+                return stored;
+            }
         }
 
         let name = self.preset.as_deref().unwrap_or(DEFAULT);

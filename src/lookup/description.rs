@@ -21,7 +21,7 @@ pub(crate) const DESCRIPTION_FILE: &str = "cluster.json";
 pub(crate) struct Description {
     format: u64,
     /// The name of the preset.
-    name: String,
+    pub name: String,
     /// When the first run began, in Unix milliseconds. The genesis block follows from it and the preset.
     pub start_ms: u64,
     /// The value of `--port`.

@@ -290,6 +290,29 @@ fn command_resumes_its_cluster_after_the_built_in_preset_has_been_tuned() {
 }
 
 #[test]
+fn command_without_a_preset_resumes_its_cluster() {
+    let home = tempfile::tempdir().unwrap();
+    let home = home.path();
+    fs::write(home.join("links.csv"), "source,target\nn0,n1\nn1,n2\n").unwrap();
+    let command = "--set nodes.count=3 --set topology.kind=file --set topology.file=links.csv";
+    drop(cluster(home, &format!("{command} --duration 1h")));
+    drop(cluster(home, command));
+
+    // As if an earlier release had created it, with other expectations.
+    edit_description(&home.join("lab"), |description| {
+        let mut preset: toml::Table = description["preset"].as_str().unwrap().parse().unwrap();
+        preset.remove("expect");
+        description["preset"] = preset.to_string().into();
+        description["command"] = Value::Null;
+    });
+    drop(cluster(home, command));
+
+    fs::write(home.join("links.csv"), "source,target\nn0,n1\nn0,n2\n").unwrap();
+    let errors = error_of(home, &format!("cluster {command} --data-dir lab --headless"), 2);
+    assert!(errors.contains("its cluster was created with"), "{errors}");
+}
+
+#[test]
 fn refused_start_leaves_nothing_behind() {
     let home = home_with_preset();
     let home = home.path();

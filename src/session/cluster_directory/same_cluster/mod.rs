@@ -58,7 +58,10 @@ fn has_same_network(stored: &Preset, given: &Preset) -> bool {
 
 /// Whether the stored preset has the values of `--set` already.
 fn is_in_force(path: &Path, description: &Description, stored: &Preset, changes: &[String]) -> bool {
-    let Ok(changed) = description.preset(path, changes) else { return false };
+    // The topologies have been compared, and the path of a network file would lead elsewhere from the directory.
+    let changes: Vec<_> = changes.iter().filter(|change| !change.starts_with("topology")).cloned().collect();
+    let Ok(changed) = description.preset(path, &changes) else { return false };
+
     // `--seed`, `--transport` and `--data-dir` override the changes.
     let changed = Preset { seed: stored.seed, transport: stored.transport, engine: stored.engine, ..changed };
     difference(stored, &changed).is_none()
