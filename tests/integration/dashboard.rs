@@ -219,15 +219,19 @@ fn closed_window_stops_a_node_after_storing_everything() {
     assert!(nodes_under_test.known[0].started_at >= 1);
 }
 
-/// A frame of this size doesn't fit into the terminal's buffer.
 #[test]
-fn nonblocking_terminal_gets_whole_frames_and_is_restored() {
-    let nonblocking = "use Fcntl; fcntl(STDOUT, F_SETFL, O_NONBLOCK) or die; exec @ARGV";
+fn dashboard_waits_for_a_nonblocking_terminal_and_restores_it() {
+    // Runs its arguments on a nonblocking terminal that takes no output for the first two seconds.
+    let script = "use POSIX;
+        fcntl(STDOUT, F_SETFL, O_NONBLOCK) or die;
+        tcflow(1, TCOOFF) or die;
+        exec @ARGV if fork;
+        sleep 2;
+        tcflow(1, TCOON);";
     let mut command = CommandBuilder::new("perl");
-    command.args(["-e", nonblocking, PROGRAM, "cluster", "mesh-16", "--engine", "simulation", "--readonly"]);
+    command.args(["-e", script, PROGRAM, "cluster", "hello", "--engine", "simulation", "--readonly"]);
     command.env("XDG_CONFIG_HOME", "/nonexistent");
     let mut terminal = Terminal::start(command);
-    terminal.resize(200, 500);
 
     terminal.expect("", "? help");
     terminal.expect("q", "ran for");
