@@ -40,6 +40,7 @@ pub(crate) struct ClusterSettings<'a> {
     pub keep: bool,
     pub rpc: Option<ClusterServer>,
     pub data_dir: Option<&'a Path>,
+    /// What a data directory records of the command that creates it.
     pub preset_arguments: &'a PresetArguments,
     pub port: Option<u16>,
     pub readonly: bool,

@@ -37,10 +37,11 @@ fn seeds_from_environment() -> Option<Range<u64>> {
     Some(first.parse().unwrap()..end.parse().unwrap())
 }
 
-/// Between them, these lose payments, announcements, stored blocks and published messages.
+/// Between them, these lose payments, announcements, stored blocks and published messages. The last two have a long split, with failing
+/// reads and with pruning.
 #[test]
 fn networks_heal() {
-    check_seeds([1, 3, 4, 20]);
+    check_seeds([1, 3, 4, 20, 29, 54]);
 }
 
 #[test]

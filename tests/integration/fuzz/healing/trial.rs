@@ -43,7 +43,7 @@ pub(super) struct Trial {
     pub quirks: Vec<Quirks>,
     /// Whether the core has to agree on the best chain before anybody mines on it.
     pub pauses_mining: bool,
-    /// Whether most nodes prune. All then use snapshots, because they may find no peer with the blocks that they lack.
+    /// Whether some nodes prune. All then use snapshots, because they may find no peer with the blocks that they lack.
     pub has_pruning: bool,
     /// A flood is expensive to simulate, so few trials have one.
     pub ends_with_flood: bool,
@@ -103,10 +103,11 @@ impl Trial {
         let core = u32::from(loses_bootstrap)..nodes - rng.random_range(0..=2);
 
         let usual_outage = pick(rng, &[10, 30, 120, 240, 480]) * SECOND;
-        let outage = if matches!(seed % 8, 5 | 6) { LONG_OUTAGE } else { usual_outage };
+        let is_long = matches!(seed % 8, 5 | 6);
+        let outage = if is_long { LONG_OUTAGE } else { usual_outage };
         let mut scenario = Scenario {
             nodes,
-            miners: draw_miners(rng, &core),
+            miners: if is_long { core.clone().collect() } else { draw_miners(rng, &core) },
             edges: if loses_bootstrap { (1..nodes).map(|node| (0, node)).collect() } else { edges(rng, core.end, nodes) },
             timeline: draw_faults(rng, nodes, &core, outage),
             adversaries: Vec::new(),
@@ -143,12 +144,19 @@ impl Trial {
         if rng.random_ratio(1, 4) {
             trial.use_public_timing();
         }
-        for quirks in &mut trial.quirks {
-            quirks.has_failing_reads = rng.random();
-            quirks.prunes = trial.has_pruning && rng.random_ratio(3, 4);
-            quirks.uses_snapshot |= trial.has_pruning;
-        }
+        trial.draw_disks(rng, is_long);
         trial
+    }
+
+    /// One node that returns a payment hides that the others have lost it. So in a long split, the nodes of a half are alike: no disk
+    /// can be read, or the upper half prunes, so that the lower one has to jump to a snapshot.
+    fn draw_disks(&mut self, rng: &mut ChaCha8Rng, is_long: bool) {
+        for (node, quirks) in (0..).zip(&mut self.quirks) {
+            let may_prune = if is_long { node >= middle(&self.core) } else { rng.random_ratio(3, 4) };
+            quirks.prunes = self.has_pruning && may_prune;
+            quirks.uses_snapshot |= self.has_pruning;
+            quirks.has_failing_reads = (is_long && !self.has_pruning) || rng.random();
+        }
     }
 
     /// When the disks that fail read no block: from just before the long outage ends until all faults have ended.
@@ -202,9 +210,11 @@ fn draw_faults(rng: &mut ChaCha8Rng, nodes: u32, core: &Range<u32>, outage: Dura
         fault.at += WARM_UP;
     }
 
-    let side = Selection::of_nodes(0..pick(rng, &[core.start + 1, core.start.midpoint(core.end)]));
+    let is_long = outage == LONG_OUTAGE;
+    let end_of_side = if is_long { middle(core) } else { pick(rng, &[core.start + 1, middle(core)]) };
+    let side = Selection::of_nodes(0..end_of_side);
     faults.push(entry(WARM_UP, Fault::Partition { groups: vec![side.clone()] }, Some(outage)));
-    if rng.random_ratio(1, 3) {
+    if is_long || rng.random_ratio(1, 3) {
         // The blocks that a reorg drops are then only on disk.
         faults.push(entry(WARM_UP + outage - 5 * SECOND, Fault::Leave(side), Some(SECOND)));
     }
@@ -216,6 +226,10 @@ fn draw_faults(rng: &mut ChaCha8Rng, nodes: u32, core: &Range<u32>, outage: Dura
     }
     faults.sort_by_key(|fault| fault.at);
     faults
+}
+
+fn middle(core: &Range<u32>) -> u32 {
+    core.start.midpoint(core.end)
 }
 
 fn entry(at: Duration, kind: Fault, duration: Option<Duration>) -> TimelineEntry {
