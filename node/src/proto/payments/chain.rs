@@ -89,7 +89,7 @@ impl Payments {
         self.update(cx, ledger, mempool, &main, &dropped)
     }
 
-    /// Blocks below the tip were downloaded or read from the store. Returns the same as [`Payments::on_new_tip`].
+    /// Blocks below the tip were downloaded or read from the store. Returns the transactions that came back to the mempool.
     pub(crate) fn on_old_blocks(
         &mut self,
         cx: &mut Context,

@@ -1,7 +1,7 @@
 //! Keeps the dials of addresses that don't answer from filling a log.
 //!
-//! A dial also fails if its connection ends before the handshake, as when the peer has no free slot. A log tells when an address first fails, and when it fails for another reason. The repeats are counted, and the next warning about a
-//! dial mentions their number.
+//! A dial also fails if its connection ends before the handshake, as when the peer has no free slot. A log tells when an address
+//! first fails, and when it fails for another reason. The repeats are counted, and the next warning about a dial mentions their number.
 
 use crate::values::format::plural;
 use rumormill_node::proto::{ConnectionId, DialError, Direction, DisconnectReason, Event, Time};
@@ -59,10 +59,11 @@ impl FailedDials {
             }
             Event::Connected { connection, address, direction: Direction::Outbound, .. } => {
                 self.handshakes.insert((node, *connection), *address);
-                match self.failures.get(&(node, *address)) {
-                    Some(Failure { reason: Reason::NoHandshake(_), .. }) => return true,
-                    _ => _ = self.failures.remove(&(node, *address)),
+                if let Some(Failure { reason: Reason::NoHandshake(_), .. }) = self.failures.get(&(node, *address)) {
+                    // The last dial got this far too.
+                    return true;
                 }
+                self.failures.remove(&(node, *address));
             }
             Event::NewPeer { connection, .. } => {
                 if let Some(address) = self.handshakes.remove(&(node, *connection)) {
