@@ -8,7 +8,7 @@
 //! 3. After its last write, it empties the file, or writes the reason why something isn't saved.
 //! 4. The system releases the lock when the process ends, along with its ports. The command waits for that.
 //!
-//! Only an empty file means success, because the `stop` of 0.1.6 takes any text for a failure. Release 0.1.4 neither writes nor reads it.
+//! Only an empty file means success, because the `stop` of 0.1.6 treats any text as a failure. Release 0.1.4 ignores the text.
 //!
 //! A process also takes requests in its directory on the list of running servers, because it may have no data directory, or lose it.
 
@@ -39,7 +39,7 @@ struct Accepted {
 }
 
 impl Accepted {
-    /// A full disk may have no room for the text, but the length takes none, and tells that there is an answer.
+    /// A full disk may have no room for the text, but setting the length needs none, and shows that there is an answer.
     fn answer(&self, mut request: &File) {
         let default = if self.has_finished { "" } else { NOT_SAVED };
         let answer = self.unsaved.as_deref().unwrap_or(default);
@@ -103,7 +103,7 @@ fn accept(inbox: &Inbox) -> io::Result<()> {
     };
     let _ = request.lock();
 
-    // The answer comes first, because the command takes a removed request for an accepted one.
+    // The answer comes first, because the command treats a removed request as accepted.
     let mut accepted = lock(&ACCEPTED);
     accepted.answer(&request);
     inbox.remove_request()?;

@@ -50,7 +50,7 @@ fn is_on_route(own: IpAddr, address: SocketAddr) -> bool {
     let interfaces = if_addrs::get_if_addrs().unwrap_or_default();
     let Some(route) = interfaces.iter().find(|interface| interface.ip() == chosen) else { return false };
 
-    // An address with a label has another name than its interface, but the same index.
+    // A labeled address has its own name, but shares the index of its interface.
     let mut beside_route = interfaces.iter().filter(|interface| interface.index == route.index);
     contains(&route.addr, own) || beside_route.any(|interface| interface.ip() == own && is_floating(&interface.addr))
 }

@@ -58,7 +58,7 @@ struct Flood {
     lines: TokenBucket,
     /// Lines that were left out since the last one.
     omitted: u64,
-    /// Those that were left out just before the latest event, if that has a line.
+    /// The number of omitted lines that the latest event's line reports.
     reported: u64,
 }
 

@@ -56,7 +56,7 @@ pub(super) struct Quirks {
     /// It misses all announcements for this long before the faults end.
     pub deafness: Duration,
     pub stops_after_reorg: bool,
-    /// Its disk reads no block around the end of the long outage, when the reorgs happen.
+    /// The node's disk fails to read blocks around the end of the long outage, when the reorgs happen.
     pub has_failing_reads: bool,
     prunes: bool,
     uses_snapshot: bool,
