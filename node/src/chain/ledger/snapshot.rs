@@ -79,7 +79,7 @@ impl Ledger {
     }
 
     /// [`Ledger::start_from`], except that the store keeps its blocks until [`Ledger::finish_jump`], so that those of a dropped branch
-    /// can still be read. If the node stops before that, it takes the skipped blocks for lost ones, and fetches them.
+    /// can still be read. If the node stops before that, it treats the skipped blocks as lost, and fetches them.
     pub(crate) fn jump_to(&mut self, id: &BlockId, state: State) -> Option<Jump> {
         let index = self.tree.find(id)?;
         let entry = self.tree.get(index);
