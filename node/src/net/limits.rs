@@ -1,5 +1,7 @@
 //! Limits of the TCP driver, each with its reason.
 
+use crate::chain::Transaction;
+use crate::proto::limits::TRANSACTIONS_CHECKING;
 use crate::util::Rate;
 use std::time::Duration;
 
@@ -87,8 +89,12 @@ pub const INBOX_SHARE: usize = 1 << 20;
 pub const INPUT_WEIGHT: usize = 1 << 10;
 /// Maximum number of inputs handled before the clock is read again.
 pub const INPUT_BATCH: usize = 256;
-/// Transactions in signature checks at which the node stops reading from peers: about 0.3 s of work for one thread.
-pub const PENDING_CHECKS: usize = 20_000;
+/// Transactions in signature checks at which the node stops reading from peers: about 0.15 s of work for one thread.
+///
+/// The last batch of inputs can add a connection's whole share of the inbox. The sum stays below [`TRANSACTIONS_CHECKING`], so that
+/// one peer's flood can't make the node drop the transactions of others.
+pub const PENDING_CHECKS: usize = 10_000;
+const _: () = assert!(PENDING_CHECKS + INBOX_SHARE / Transaction::SIZE < TRANSACTIONS_CHECKING);
 
 /// Maximum number of inbound connections whose handshake is not complete: bounds their memory and time. A class of 150 joins at once.
 pub const PENDING_INBOUND: usize = 256;

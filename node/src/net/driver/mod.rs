@@ -41,7 +41,7 @@ use std::collections::{HashMap, VecDeque};
 use std::net::SocketAddr;
 use std::pin::Pin;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
+use std::sync::atomic::{AtomicU64, AtomicUsize};
 use std::time::Duration;
 use tokio::sync::{mpsc, oneshot, watch};
 use tokio::task::JoinSet;
@@ -129,7 +129,7 @@ struct Pending {
     lookups: usize,
     validations: usize,
     /// Transactions in signature checks.
-    checks: Arc<AtomicUsize>,
+    checks: usize,
 }
 
 pub(super) struct Driver {
@@ -245,7 +245,7 @@ impl Driver {
                     request => self.on_request(request),
                 },
                 _ = results.recv_many(&mut batch, INPUT_BATCH) => self.on_results(&mut batch),
-                _ = inbox.recv_many(&mut items, INPUT_BATCH), if self.pending.checks.load(Ordering::Relaxed) < PENDING_CHECKS => {
+                _ = inbox.recv_many(&mut items, INPUT_BATCH), if self.pending.checks < PENDING_CHECKS => {
                     self.on_items(&mut items);
                 }
                 Some(accepted) = accepted.recv() => self.accept(accepted),
@@ -434,7 +434,8 @@ impl Driver {
         self.read_clock();
         for input in batch.drain(..) {
             let pending = &mut self.pending;
-            match input {
+            match &input {
+                Input::TransactionsChecked { results, .. } => pending.checks = pending.checks.saturating_sub(results.len()),
                 Input::Validated(_) => pending.validations = pending.validations.saturating_sub(1),
                 Input::Resolved { .. } => pending.lookups = pending.lookups.saturating_sub(1),
                 Input::Mined(_) if self.miner.as_mut().is_some_and(|miner| !miner.receive()) => continue,
@@ -471,11 +472,9 @@ impl Driver {
                     self.shared.workers.validate(job, move |verdict| shared.send_result(Input::Validated(verdict)));
                 }
                 Output::CheckTransactions { request, transactions } => {
-                    let (count, checks) = (transactions.len(), Arc::clone(&self.pending.checks));
-                    checks.fetch_add(count, Ordering::Relaxed);
+                    self.pending.checks += transactions.len();
                     let shared = Arc::clone(&self.shared);
                     self.shared.workers.check(self.shared.chain, transactions, move |results| {
-                        checks.fetch_sub(count, Ordering::Relaxed);
                         shared.send_result(Input::TransactionsChecked { request, results });
                     });
                 }

@@ -5,9 +5,10 @@ use super::fixture::Fixture;
 use super::noise::{Handshake, Identity};
 use rumormill_node::chain::{ChainSpec, Transaction, Transfer, TxId};
 use rumormill_node::net::limits::PENDING_INBOUND;
-use rumormill_node::proto::limits::{OUTBOX_BYTES, OUTBOX_MESSAGES, TRANSACTIONS_IN_FLIGHT};
-use rumormill_node::proto::{Config, DisconnectReason, Event};
-use rumormill_node::testing::nodes::TIMEOUT;
+use rumormill_node::proto::limits::{OUTBOX_BYTES, OUTBOX_MESSAGES, TRANSACTIONS_CHECKING, TRANSACTIONS_IN_FLIGHT};
+use rumormill_node::proto::{Config, DisconnectReason, DropReason, Event};
+use rumormill_node::testing::nodes::{TIMEOUT, keys};
+use rumormill_node::wire::limits::MAX_IDS;
 use rumormill_node::wire::{Message, encode};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -161,6 +162,32 @@ async fn undelivered_transactions_are_requested_from_other_peers() {
     wait_for_request(&mut other, in_flight[0]).await;
     assert!(!fixture.is_banned(attacker.id()) && !fixture.is_banned(other.id()));
     attacker.ping().await;
+    fixture.finish().await;
+}
+
+/// A node without room for signature checks drops transactions, whoever sends them.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn one_peer_cannot_use_up_the_signature_checks() {
+    let fixture = Fixture::patient().await;
+
+    // The payer has no coins, so the victim checks each transaction and then rejects it.
+    let payer = keys(77);
+    let account = payer.account_id();
+    let unaffordable = |amount| Transfer { chain: fixture.lab.spec.chain, from: account, to: account, amount, fee: 1, nonce: 0 };
+    let count = TRANSACTIONS_CHECKING + 10 * MAX_IDS;
+    let transactions: Vec<_> = (1..=count as u64).map(|amount| unaffordable(amount).sign(&payer)).collect();
+
+    let mut attacker = fixture.connect_peer(1).await;
+    for batch in transactions.chunks(MAX_IDS) {
+        attacker.send(&Message::Transactions { transactions: batch.to_vec() }).await;
+    }
+
+    let last = transactions[count - 1].id();
+    let is_last = |event: &Event| matches!(event, Event::Dropped { id, .. } if id.0 == last.0);
+    fixture.events.wait_for("the last transaction", is_last).await;
+
+    let is_overloaded = |event: &Event| matches!(event, Event::Dropped { reason: DropReason::Overloaded, .. });
+    assert!(!fixture.events.contains(0, is_overloaded), "the victim had no room for a check");
     fixture.finish().await;
 }
 
