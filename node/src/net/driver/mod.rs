@@ -130,6 +130,8 @@ struct Pending {
     validations: usize,
     /// Transactions in signature checks.
     checks: usize,
+    /// The transactions that each request has added to `checks`. Its results can be fewer, because they leave out a check that panics.
+    check_sizes: HashMap<u64, usize>,
 }
 
 pub(super) struct Driver {
@@ -435,7 +437,7 @@ impl Driver {
         for input in batch.drain(..) {
             let pending = &mut self.pending;
             match &input {
-                Input::TransactionsChecked { results, .. } => pending.checks = pending.checks.saturating_sub(results.len()),
+                Input::TransactionsChecked { request, .. } => pending.checks -= pending.check_sizes.remove(request).unwrap_or(0),
                 Input::Validated(_) => pending.validations = pending.validations.saturating_sub(1),
                 Input::Resolved { .. } => pending.lookups = pending.lookups.saturating_sub(1),
                 Input::Mined(_) if self.miner.as_mut().is_some_and(|miner| !miner.receive()) => continue,
@@ -473,6 +475,8 @@ impl Driver {
                 }
                 Output::CheckTransactions { request, transactions } => {
                     self.pending.checks += transactions.len();
+                    *self.pending.check_sizes.entry(request).or_default() += transactions.len();
+
                     let shared = Arc::clone(&self.shared);
                     self.shared.workers.check(self.shared.chain, transactions, move |results| {
                         shared.send_result(Input::TransactionsChecked { request, results });
