@@ -1,0 +1,319 @@
+//! What each row of the scorecard simulates.
+
+use crate::graph::Graph;
+use rumormill_node::chain::Transaction;
+use rumormill_node::proto::Timing;
+use std::ops::Range;
+use std::time::Duration;
+
+/// A kilobit per second, in bytes per second.
+const KBIT: u64 = 125;
+/// A megabit per second, in bytes per second.
+const MBIT: u64 = 1_000 * KBIT;
+const KB: usize = 1_000;
+const MB: usize = 1_000 * KB;
+/// Two percent of the packets, in parts per million.
+const LOSS: u32 = 20_000;
+
+/// The items that a row times.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Subject {
+    Blocks,
+    Payments,
+    /// Only the payments of this node, which it makes at this interval besides the other traffic.
+    OccasionalPayer {
+        node: usize,
+        interval: Duration,
+    },
+    Messages,
+    /// The prepared chain, as a single item.
+    Download,
+}
+
+/// Items that random senders create at random times.
+#[derive(Clone)]
+pub(crate) struct Flow {
+    pub(crate) item: Item,
+    /// The mean time between two items, of all senders together.
+    pub(crate) mean_gap: Duration,
+    pub(crate) senders: Range<usize>,
+}
+
+#[derive(Clone, Copy)]
+pub(crate) enum Item {
+    Payment,
+    Message { bytes: usize },
+}
+
+impl Item {
+    /// The size of the payload, without the message that carries it.
+    pub(crate) fn bytes(self) -> usize {
+        match self {
+            Self::Payment => Transaction::SIZE,
+            Self::Message { bytes } => bytes,
+        }
+    }
+}
+
+/// Miners of equal power.
+#[derive(Clone)]
+pub(crate) struct Miners {
+    pub(crate) nodes: Range<usize>,
+    pub(crate) block_time: Duration,
+}
+
+/// The last nodes of a network, whose uplinks are slower than those of the others.
+#[derive(Clone, Copy)]
+pub(crate) struct SlowNodes {
+    pub(crate) first: usize,
+    pub(crate) uplink: u64,
+}
+
+/// A partition that separates some nodes from the others.
+#[derive(Clone)]
+pub(crate) struct Split {
+    pub(crate) nodes: Range<usize>,
+    pub(crate) during: Range<Duration>,
+}
+
+/// One row of the scorecard. Bandwidths are in bytes per second, and `None` means unlimited.
+#[derive(Clone)]
+pub(crate) struct Condition {
+    pub(crate) name: &'static str,
+    pub(crate) subject: Subject,
+    pub(crate) graph: Graph,
+    /// Items from before this time aren't measured, because the nodes are still choosing their pushers.
+    pub(crate) warm_up: Duration,
+    /// When the traffic stops.
+    pub(crate) duration: Duration,
+    pub(crate) flow: Option<Flow>,
+    pub(crate) miners: Option<Miners>,
+    pub(crate) timing: Timing,
+    /// What a node sends to all its peers together.
+    pub(crate) uplink: Option<u64>,
+    /// What a node receives from all its peers together.
+    pub(crate) downlink: Option<u64>,
+    /// What each link carries in each direction.
+    pub(crate) link_bandwidth: Option<u64>,
+    /// Lost packets in a million.
+    pub(crate) loss: u32,
+    /// Extra bytes that each block takes on a link.
+    pub(crate) padding: usize,
+    /// The length of the chain that only node 0 has at the start.
+    pub(crate) prepared_blocks: usize,
+    pub(crate) slow_nodes: Option<SlowNodes>,
+    pub(crate) split: Option<Split>,
+    /// A node that announces messages and never delivers them.
+    pub(crate) withholder: Option<usize>,
+}
+
+impl Condition {
+    fn new(name: &'static str, subject: Subject, graph: &Graph) -> Self {
+        Self {
+            name,
+            subject,
+            graph: graph.clone(),
+            warm_up: seconds(20),
+            duration: seconds(90),
+            flow: None,
+            miners: None,
+            timing: Timing::LAB,
+            uplink: None,
+            downlink: None,
+            link_bandwidth: None,
+            loss: 0,
+            padding: 0,
+            prepared_blocks: 0,
+            slow_nodes: None,
+            split: None,
+            withholder: None,
+        }
+    }
+
+    /// All nodes mine, and find a block every `block_time` between them.
+    fn blocks(name: &'static str, graph: &Graph, block_time: Duration) -> Self {
+        Self::new(name, Subject::Blocks, graph).mined_by(0..graph.nodes, block_time)
+    }
+
+    /// All nodes pay, and node 0 mines.
+    fn payments(name: &'static str, graph: &Graph, mean_gap: Duration) -> Self {
+        Self::new(name, Subject::Payments, graph).with_flow(Item::Payment, mean_gap).mined_by(0..1, seconds(5))
+    }
+
+    /// All nodes publish, and none mines.
+    fn messages(name: &'static str, graph: &Graph, bytes: usize, mean_gap: Duration) -> Self {
+        Self::new(name, Subject::Messages, graph).with_flow(Item::Message { bytes }, mean_gap)
+    }
+
+    /// All other nodes download the chain of node 0.
+    fn download(name: &'static str, graph: &Graph, blocks: usize, padding: usize, uplink: u64) -> Self {
+        Self {
+            warm_up: Duration::ZERO,
+            duration: Duration::ZERO,
+            prepared_blocks: blocks,
+            padding,
+            uplink: Some(uplink),
+            ..Self::new(name, Subject::Download, graph)
+        }
+    }
+
+    fn with_flow(self, item: Item, mean_gap: Duration) -> Self {
+        Self { flow: Some(Flow { item, mean_gap, senders: 0..self.graph.nodes }), ..self }
+    }
+
+    fn sent_by(self, senders: Range<usize>) -> Self {
+        Self { flow: self.flow.map(|flow| Flow { senders, ..flow }), ..self }
+    }
+
+    fn mined_by(self, nodes: Range<usize>, block_time: Duration) -> Self {
+        Self { miners: Some(Miners { nodes, block_time }), ..self }
+    }
+
+    fn with_uplink(self, uplink: u64) -> Self {
+        Self { uplink: Some(uplink), ..self }
+    }
+
+    fn with_padding(self, padding: usize) -> Self {
+        Self { padding, ..self }
+    }
+
+    fn lasting(self, duration: Duration) -> Self {
+        Self { duration, ..self }
+    }
+}
+
+const fn seconds(count: u64) -> Duration {
+    Duration::from_secs(count)
+}
+
+const fn minutes(count: u64) -> Duration {
+    seconds(60 * count)
+}
+
+/// The mean gap between items that come at this rate.
+fn per_second(count: u32) -> Duration {
+    seconds(1) / count
+}
+
+/// The rows of the scorecard, in their order, with the graphs of this seed.
+pub(crate) fn all(seed: u64) -> Vec<Condition> {
+    let wide = Graph::wide_area(30, 4, seed);
+    let mesh = Graph::mesh(16, 20);
+
+    let mut rows = unlimited_lines(&wide, seed);
+    rows.extend(messages_on_slow_lines(&wide, &mesh, seed));
+    rows.extend(payments_on_slow_lines(&mesh, seed));
+    rows.push(messages_beside_a_download());
+    rows.extend(large_blocks(&wide, &mesh));
+    rows.extend(downloads());
+    rows.push(occasional_payer());
+    rows.push(withheld_messages());
+    rows
+}
+
+fn unlimited_lines(wide: &Graph, seed: u64) -> Vec<Condition> {
+    let hubs = Graph::hubs(30, 3, seed);
+    vec![
+        Condition::blocks("empty blocks", wide, seconds(5)).lasting(minutes(15)),
+        Condition::blocks("blocks with payments", wide, seconds(5)).with_flow(Item::Payment, per_second(3)).lasting(minutes(8)),
+        Condition::payments("payments", wide, per_second(10)),
+        Condition { timing: Timing::PUBLIC, ..Condition::payments("payments, public timing", wide, per_second(10)) },
+        Condition::payments("payments, three hubs", &hubs, per_second(10)),
+        Condition { loss: LOSS, ..Condition::payments("payments, 2% loss", wide, per_second(10)) },
+        Condition::messages("1 kB messages", wide, KB, per_second(10)),
+        Condition::messages("1 kB messages, one every 5 s", wide, KB, seconds(5)).lasting(minutes(15)),
+        Condition { loss: LOSS, ..Condition::messages("1 kB messages, 2% loss", wide, KB, per_second(10)) },
+        Condition::messages("9 kB messages", wide, 9 * KB, per_second(2)).lasting(minutes(3)),
+    ]
+}
+
+fn messages_on_slow_lines(wide: &Graph, mesh: &Graph, seed: u64) -> Vec<Condition> {
+    let four_slow_nodes = Condition {
+        slow_nodes: Some(SlowNodes { first: 16, uplink: 400 * KBIT }),
+        ..Condition::messages("60 kB messages, four slow nodes", &Graph::random(20, 6, 40, seed), 60 * KB, seconds(2))
+    };
+    let slow_downlinks = Condition {
+        downlink: Some(256 * KBIT),
+        ..Condition::messages("1 kB messages, downlinks of 256 kbit/s", &Graph::random(16, 6, 40, seed), KB, per_second(12))
+    };
+    vec![
+        Condition::messages("one publisher, 1 Mbit/s", mesh, KB, per_second(10)).sent_by(0..1).with_uplink(MBIT),
+        Condition::messages("all publish, 256 kbit/s", mesh, KB, per_second(10)).with_uplink(256 * KBIT),
+        Condition::messages("10 kB messages, 1 Mbit/s", wide, 10 * KB, per_second(6)).with_uplink(MBIT),
+        four_slow_nodes.sent_by(0..16).with_uplink(20 * MBIT).lasting(minutes(8)),
+        slow_downlinks,
+    ]
+}
+
+fn payments_on_slow_lines(mesh: &Graph, seed: u64) -> Vec<Condition> {
+    let one_payer = Condition::payments("one payer, 256 kbit/s", mesh, per_second(25)).sent_by(0..1).mined_by(1..2, seconds(5));
+
+    let graph = Graph::random(10, 6, 40, seed);
+    let busy = Condition::payments("50 payments a second, 256 kbit/s", &graph, per_second(50)).with_uplink(256 * KBIT);
+    let after_split = Condition {
+        name: "50 payments a second, 3 minutes after a split",
+        split: Some(Split { nodes: 0..5, during: seconds(10)..seconds(70) }),
+        warm_up: seconds(250),
+        duration: seconds(290),
+        ..busy.clone()
+    };
+
+    vec![one_payer.with_uplink(256 * KBIT), busy, after_split]
+}
+
+/// The download fills the publisher's uplink for the first two minutes.
+fn messages_beside_a_download() -> Condition {
+    let messages = Condition::messages("messages beside a download", &Graph::mesh(2, 20), 100, seconds(2)).sent_by(0..1);
+    Condition { warm_up: Duration::ZERO, duration: seconds(150), prepared_blocks: 150, ..messages }
+        .with_padding(100 * KB)
+        .with_uplink(MBIT)
+}
+
+fn large_blocks(wide: &Graph, mesh: &Graph) -> Vec<Condition> {
+    let all_mine = Condition::blocks("1 MB blocks, 20 Mbit/s", wide, minutes(1)).with_padding(MB).lasting(minutes(60));
+    let one_miner =
+        |name| Condition::new(name, Subject::Blocks, mesh).mined_by(0..1, seconds(8)).with_padding(100 * KB).lasting(minutes(6));
+    vec![
+        all_mine.with_uplink(20 * MBIT),
+        one_miner("one miner, 100 kB blocks, 1 Mbit/s").with_uplink(MBIT),
+        Condition { link_bandwidth: Some(MBIT), ..one_miner("one miner, 100 kB blocks, 1 Mbit/s for each link") },
+    ]
+}
+
+fn downloads() -> Vec<Condition> {
+    let near = Graph::mesh(2, 50);
+    let far = Graph::mesh(2, 300);
+    vec![
+        Condition::download("download, 50 ms", &near, 10_000, 0, 20 * MBIT).mined_by(0..1, minutes(1)),
+        Condition::download("download, 300 ms", &far, 10_000, 0, 20 * MBIT).mined_by(0..1, minutes(1)),
+        Condition::download("download of 3 MB blocks, 300 ms", &far, 100, 3 * MB, 100 * MBIT),
+        Condition::download("12 newcomers", &Graph::mesh(13, 20), 500, 20 * KB, 4 * MBIT),
+        Condition::download("30 newcomers", &Graph::mesh(31, 20), 250, 40 * KB, 4 * MBIT),
+        Condition::download("4 newcomers who can't share", &Graph::star(5, 20), 20, MB, MBIT),
+    ]
+}
+
+/// The payer's only peer is a gateway, which is 60 ms from a group of ten nodes that pay each other all the time.
+fn occasional_payer() -> Condition {
+    const GROUP: usize = 10;
+    const GATEWAY: usize = 10;
+    const PAYER: usize = 11;
+
+    let graph = Graph::mesh(GROUP, 10).with_node(GATEWAY, 0..4, 60).with_node(PAYER, GATEWAY..GATEWAY + 1, 10);
+    let subject = Subject::OccasionalPayer { node: PAYER, interval: seconds(30) };
+    let condition = Condition::new("occasional payer", subject, &graph).with_flow(Item::Payment, per_second(3));
+    Condition { timing: Timing::PUBLIC, warm_up: minutes(1), duration: minutes(16), ..condition.sent_by(0..GROUP) }
+}
+
+/// Two relays lie between the publisher and four receivers. The nearer one withholds, so its announcement always comes first.
+fn withheld_messages() -> Condition {
+    const PUBLISHER: Range<usize> = 0..1;
+    const RECEIVERS: Range<usize> = 1..5;
+    const WITHHOLDER: usize = 5;
+    const HONEST_RELAY: usize = 6;
+
+    let ends = PUBLISHER.start..RECEIVERS.end;
+    let graph = Graph::default().with_node(WITHHOLDER, ends.clone(), 10).with_node(HONEST_RELAY, ends, 20);
+    let messages = Condition::messages("60 kB messages, a peer that never delivers", &graph, 60 * KB, seconds(30));
+    Condition { withholder: Some(WITHHOLDER), ..messages.sent_by(PUBLISHER).lasting(minutes(30)) }
+}

@@ -1,0 +1,34 @@
+//! A peer that announces published messages and never delivers them.
+
+use rumormill_node::proto::{ConnectionId, Input, NodeBehavior, Output, State, Time};
+use rumormill_node::wire::Message;
+
+/// Behaves like an honest node, except that no published message leaves it.
+pub(crate) struct Withholder(pub(crate) State);
+
+fn is_delivery(output: &Output) -> bool {
+    matches!(output, Output::Send { message, .. } if matches!(**message, Message::Publish { .. }))
+}
+
+impl NodeBehavior for Withholder {
+    fn start(&mut self, now: Time, out: &mut Vec<Output>) {
+        NodeBehavior::start(&mut self.0, now, out);
+    }
+
+    fn handle(&mut self, now: Time, input: Input, out: &mut Vec<Output>) {
+        NodeBehavior::handle(&mut self.0, now, input, out);
+        out.retain(|output| !is_delivery(output));
+    }
+
+    fn count_arriving(&mut self, now: Time, connection: ConnectionId, bytes: usize) {
+        NodeBehavior::count_arriving(&mut self.0, now, connection, bytes);
+    }
+
+    fn next_deadline(&self) -> Time {
+        NodeBehavior::next_deadline(&self.0)
+    }
+
+    fn state(&self) -> &State {
+        &self.0
+    }
+}
