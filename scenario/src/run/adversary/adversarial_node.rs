@@ -317,6 +317,10 @@ impl<N: NodeBehavior> NodeBehavior for AdversarialNode<N> {
         self.node.count_arriving(now, connection, bytes);
     }
 
+    fn on_dropped(&mut self, now: Time, connection: ConnectionId, message: &Message) {
+        self.node.on_dropped(now, connection, message);
+    }
+
     fn next_deadline(&self) -> Time {
         let mining = self.miner.as_ref().map_or(Time::MAX, |miner| miner.next);
         self.node.next_deadline().min(self.deadline).min(mining)

@@ -11,6 +11,7 @@ use rumormill_node::chain::{Block, BlockId, KeyPair, Ledger, MiningJob, PaymentS
 use rumormill_node::proto::{
     BehaviorWrapper, Command, ConnectionId, DoubleSpend, DoubleSpendStage, Event, Input, NodeBehavior, Order, Output, State, Time,
 };
+use rumormill_node::wire::Message;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
@@ -288,6 +289,10 @@ impl NodeBehavior for DoubleSpender {
 
     fn count_arriving(&mut self, now: Time, connection: ConnectionId, bytes: usize) {
         self.node.count_arriving(now, connection, bytes);
+    }
+
+    fn on_dropped(&mut self, now: Time, connection: ConnectionId, message: &Message) {
+        self.node.on_dropped(now, connection, message);
     }
 
     fn next_deadline(&self) -> Time {

@@ -9,6 +9,7 @@ use super::spam::Spam;
 use crate::state::model::Misconduct;
 use rumormill_node::chain::KeyPair;
 use rumormill_node::proto::{BehaviorWrapper, ConnectionId, Event, Input, NodeBehavior, Order, Output, State, Time};
+use rumormill_node::wire::Message;
 use std::sync::Arc;
 
 /// How a node is to behave from now on; `None`: honestly. Either way, it gives up any double spend.
@@ -85,6 +86,10 @@ impl NodeBehavior for Switchable {
 
     fn count_arriving(&mut self, now: Time, connection: ConnectionId, bytes: usize) {
         self.adversary.count_arriving(now, connection, bytes);
+    }
+
+    fn on_dropped(&mut self, now: Time, connection: ConnectionId, message: &Message) {
+        self.adversary.on_dropped(now, connection, message);
     }
 
     fn next_deadline(&self) -> Time {

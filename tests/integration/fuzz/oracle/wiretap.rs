@@ -139,6 +139,10 @@ impl NodeBehavior for Wiretap {
         self.node.count_arriving(now, connection, bytes);
     }
 
+    fn on_dropped(&mut self, now: Time, connection: ConnectionId, message: &Message) {
+        self.node.on_dropped(now, connection, message);
+    }
+
     fn next_deadline(&self) -> Time {
         self.node.next_deadline()
     }
