@@ -8,7 +8,7 @@ use crate::proto::limits::SMALL_CHUNK;
 use crate::proto::{Bandwidth, CloseReason, Outbox, OutboxFull, OutboxStats, Pacer, Priority, ReceiveLimits, Time};
 use crate::util::lock;
 use crate::wire::limits::{LENGTH_BYTES, MAX_CHUNK};
-use crate::wire::{Capabilities, chunk_header};
+use crate::wire::{Capabilities, Message, chunk_header};
 use bytes::Bytes;
 use std::collections::VecDeque;
 use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
@@ -20,6 +20,8 @@ use tokio::time::Instant;
 #[derive(Clone)]
 struct QueuedFrame {
     frame: Bytes,
+    /// The message to report if the frame is dropped. Only low priority has one, so no block is kept alive.
+    message: Option<Arc<Message>>,
     /// [`ConnectionHandle::written`] when it was queued.
     written: u64,
 }
@@ -28,6 +30,8 @@ struct QueuedFrame {
 struct SharedState {
     outbox: Outbox<QueuedFrame>,
     pacer: Pacer,
+    /// Until when the pacers have held back the frame that [`ConnectionHandle::pop_frames`] last tried to take.
+    held_until: Time,
     close: Option<CloseReason>,
     /// Link conditions that the task has not seen yet.
     new_conditions: Option<LinkConditions>,
@@ -153,15 +157,57 @@ impl ConnectionHandle {
     /// # Errors
     /// [`OutboxFull`]: the connection must be closed.
     pub fn push(&self, frame: &Bytes, priority: Priority, now: Instant) -> Result<(), OutboxFull> {
+        self.enqueue(self.queued(frame, None), priority, now, &mut |_| {})
+    }
+
+    /// Queues the frame of a message like [`ConnectionHandle::push`], and adds the messages of low priority that the outbox drops to
+    /// `dropped`.
+    pub(super) fn push_and_report(
+        &self,
+        frame: &Bytes,
+        message: &Arc<Message>,
+        priority: Priority,
+        now: Instant,
+        dropped: &mut Vec<Arc<Message>>,
+    ) -> Result<(), OutboxFull> {
+        let message = (priority == Priority::Low).then(|| Arc::clone(message));
+        self.enqueue(self.queued(frame, message), priority, now, &mut |queued| dropped.extend(queued.message))
+    }
+
+    /// Queues a datagram that its link has delayed, or loses it if there is no room. It displaces nothing, because only the node task
+    /// could report that.
+    pub(super) fn push_delayed_datagram(&self, frame: &Bytes, priority: Priority, now: Instant) {
+        let mut state = lock(&self.state);
+        if state.close.is_some() || !state.outbox.has_room(frame.len()) {
+            return;
+        }
+        state.outbox.push_unbounded(self.queued(frame, None), frame.len(), priority, self.time(now));
+        drop(state);
+        self.wake.notify_one();
+    }
+
+    fn queued(&self, frame: &Bytes, message: Option<Arc<Message>>) -> QueuedFrame {
+        QueuedFrame { frame: frame.clone(), message, written: self.written.load(Ordering::Relaxed) }
+    }
+
+    fn enqueue(
+        &self,
+        queued: QueuedFrame,
+        priority: Priority,
+        now: Instant,
+        on_dropped: &mut dyn FnMut(QueuedFrame),
+    ) -> Result<(), OutboxFull> {
         let mut state = lock(&self.state);
         if state.close.is_some() {
             return Ok(());
         }
-        let is_next = state.outbox.next_priority().is_none_or(|next| priority < next);
-        let queued = QueuedFrame { frame: frame.clone(), written: self.written.load(Ordering::Relaxed) };
-        state.outbox.push(queued, frame.len(), priority, self.time(now))?;
+
+        let is_next = state.outbox.next_turn(|_| false).is_none_or(|turn| priority < turn.paced_as);
+        let bytes = queued.frame.len();
+        state.outbox.push_and_report(queued, bytes, priority, self.time(now), on_dropped)?;
         drop(state);
-        // Otherwise the task is awake, or waits until it may send a more urgent frame.
+
+        // Otherwise the task is awake, or waits until it may send a frame that is at least as urgent.
         if is_next {
             self.wake.notify_one();
         }
@@ -183,19 +229,24 @@ impl ConnectionHandle {
         lock(&self.state).close.clone()
     }
 
-    /// Moves frames from the outbox to `into`, most urgent first, until they reach `bytes` or the bandwidth is used up. Long
+    /// Moves frames from the outbox to `into`, in its order, until they reach `bytes` or the bandwidth is used up. Long
     /// frames are moved in chunks if the peer supports that. Returns whether there were any.
     pub(super) fn pop_frames(&self, now: Instant, bytes: usize, into: &mut VecDeque<Bytes>) -> bool {
         let mut state = lock(&self.state);
-        let SharedState { outbox, pacer, .. } = &mut *state;
+        let SharedState { outbox, pacer, held_until, .. } = &mut *state;
         let mut total = self.uplink.bandwidth.total.map(|_| lock(&self.uplink.pacer));
         let time = self.time(now);
         let mut taken = 0;
+        *held_until = Time(0);
         while taken < bytes
-            && let Some(priority) = outbox.next_priority()
-            && pacer.ready(priority) <= time
-            && total.as_ref().is_none_or(|total| total.ready(priority) <= time)
+            && let Some(turn) = outbox.next_turn(|_| false)
         {
+            let ready = pacer.ready(turn.paced_as).max(total.as_ref().map_or(Time(0), |total| total.ready(turn.paced_as)));
+            if ready > time {
+                *held_until = ready;
+                break;
+            }
+
             let limit = if !self.supports(Capabilities::CHUNKS) {
                 usize::MAX
             } else if total.is_some() || pacer.is_limited() || bytes < SMALL_CHUNK {
@@ -204,10 +255,10 @@ impl ConnectionHandle {
                 // What is written together needs no smaller chunks.
                 (bytes - taken).clamp(SMALL_CHUNK, MAX_CHUNK)
             };
-            let Some(chunk) = outbox.pop(limit) else { break };
+            let Some(chunk) = outbox.pop_turn(turn, limit, time, total.as_deref_mut()) else { break };
             let data = chunk.message.frame.slice(chunk.range.clone());
             if !chunk.is_whole() {
-                into.push_back(Bytes::copy_from_slice(&chunk_header(priority, data.len())));
+                into.push_back(Bytes::copy_from_slice(&chunk_header(chunk.priority, data.len())));
             }
             if let Some(tap) = self.tap.get()
                 && chunk.is_last
@@ -217,7 +268,6 @@ impl ConnectionHandle {
             }
             taken += data.len();
             pacer.spend(data.len(), time);
-            total.iter_mut().for_each(|total| total.spend(data.len(), time));
             into.push_back(data);
         }
         taken > 0
@@ -229,9 +279,13 @@ impl ConnectionHandle {
             return None;
         }
         let state = lock(&self.state);
-        let priority = state.outbox.next_priority()?;
+        let priority = state.outbox.next_turn(|_| false)?.paced_as;
         let total = self.uplink.bandwidth.total.map_or(Time(0), |_| lock(&self.uplink.pacer).ready(priority));
-        let wait = state.pacer.ready(priority).max(total).since(self.time(now));
+        let ready = state.pacer.ready(priority).max(total);
+
+        // Another connection may have earned low priority its turn since `pop_frames` gave up. The task still needs a timer then.
+        let time = self.time(now);
+        let wait = if ready > time { ready.since(time) } else { state.held_until.since(time) };
         (!wait.is_zero()).then(|| now + wait)
     }
 

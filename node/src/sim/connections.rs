@@ -3,7 +3,7 @@
 //! Each node owns its end of a connection and the [`SimLink`] toward its peer. Messages in one direction stay in order, as in TCP.
 
 use super::host::{Context, Host};
-use super::link::{Payload, Sent, SimLink};
+use super::link::{Lane, Lanes, Payload, Sent, SimLink};
 use super::queue::SimEvent;
 use super::world::LOOPBACK;
 use crate::capture::{Frame, Way};
@@ -45,7 +45,7 @@ impl Host {
         self.connections.insert(connection, ConnectionEnd { peer, phase, link });
     }
 
-    /// Sends a message over an open connection.
+    /// Sends a message over an open connection. The node learns what the outbox drops, so the caller must update the deadline.
     ///
     /// # Errors
     /// [`OutboxFull`] if the peer does not read. The caller closes the connection.
@@ -67,7 +67,13 @@ impl Host {
             self.send_event(peer, arrives + LOOPBACK, SimEvent::Deliver { connection: other(id), payload }, cx);
             return Ok(());
         }
-        connection.link.push(payload, priority, cx.now)?;
+
+        let mut on_dropped = |dropped| {
+            if let (Some(node), Payload::Message { message, .. }) = (&mut self.node, dropped) {
+                node.on_dropped(cx.now, id, &message);
+            }
+        };
+        connection.link.push(payload, priority, cx.now, &mut on_dropped)?;
         self.transmit(id, cx);
         Ok(())
     }
@@ -93,11 +99,10 @@ impl Host {
     }
 
     pub(super) fn transmit_to(&mut self, id: ConnectionId, cx: &mut Context<'_>) {
-        while !self.waits_for_upload(id)
-            && let Some(connection) = self.connections.get_mut(&id)
-        {
+        while let Some(connection) = self.connections.get_mut(&id) {
+            let taken: Lanes<bool> = self.uploading.map(|uploading| uploading.is_some_and(|other| other != id));
             let (peer, total) = (connection.peer, self.uplink.as_deref_mut().filter(|total| total.is_limited()));
-            match connection.link.next(cx.now, total) {
+            match connection.link.next(cx.now, total, taken) {
                 Some(Sent::Arrives(time, payload)) => {
                     self.capture_frame(Way::Sent, id, &payload, cx);
                     self.on_upload(id, &payload);
@@ -179,7 +184,7 @@ impl Host {
                 self.trace(cx.now, "deliver", (id.0, u64::from(bytes)));
                 Some(Input::Received { connection: id, bytes: encoded_len(&message) + cx.world.padding(&message), message })
             }
-            Payload::Chunk(bytes) if connection.phase == Phase::Open => {
+            Payload::Chunk { bytes, .. } if connection.phase == Phase::Open => {
                 if let Some(node) = &mut self.node {
                     node.count_arriving(cx.now, id, bytes as usize);
                 }
@@ -230,12 +235,6 @@ impl Host {
         }
     }
 
-    /// Whether the next message to this peer waits for the upload to another one, because that takes several chunks.
-    pub(super) fn waits_for_upload(&self, id: ConnectionId) -> bool {
-        let is_taken = self.uploading.is_some_and(|other| other != id);
-        is_taken && self.connections.get(&id).is_some_and(|connection| connection.link.continues_with_transfer(self.total()))
-    }
-
     /// The limit for all peers together.
     fn total(&self) -> Option<&Pacer> {
         self.uplink.as_deref().filter(|total| total.is_limited())
@@ -243,42 +242,59 @@ impl Host {
 
     /// Something was sent to a peer.
     pub(super) fn on_upload(&mut self, id: ConnectionId, payload: &Payload) {
+        if !self.sequential_uploads {
+            return;
+        }
+
+        let uploading = &mut self.uploading[Lane::of(payload.priority()) as usize];
         match payload {
-            _ if !self.sequential_uploads => {}
-            Payload::Chunk(_) => self.uploading = Some(id),
-            payload if payload.ends_transfer() => self.uploading = None,
+            Payload::Chunk { .. } => *uploading = Some(id),
+            payload if payload.ends_transfer() => *uploading = None,
             _ => {}
         }
     }
 
-    /// If the last upload is over, the next one is that which has waited for the longest time.
+    /// If the last upload of a lane is over, the next one is that which has waited for the longest time.
     pub(super) fn start_next_uploads(&mut self, cx: &mut Context<'_>) {
-        while self.sequential_uploads {
-            let total = self.total();
-            let transfer = |connection: &ConnectionEnd| connection.link.waiting_transfer(total);
-            if self.uploading.and_then(|id| self.connections.get(&id)).is_some_and(|current| transfer(current).is_some()) {
-                return;
-            }
-            let waiting = self.connections.iter().filter_map(|(id, other)| Some((transfer(other)?, *id)));
-            self.uploading = waiting.min().map(|(_, id)| id);
-            let Some(next) = self.uploading else { return };
+        // A link that starts its upload in one lane may finish one in the other.
+        while self.sequential_uploads
+            && let Some(next) = Lane::ALL.into_iter().find_map(|lane| self.pass_on_lane(lane))
+        {
             self.transmit_to(next, cx);
         }
     }
 
+    /// Gives a lane to the next connection and returns that, unless the current upload goes on or none waits.
+    fn pass_on_lane(&mut self, lane: Lane) -> Option<ConnectionId> {
+        let total = self.total();
+        let transfer = |connection: &ConnectionEnd| connection.link.waiting_transfer(lane, total);
+        let current = self.uploading[lane as usize].and_then(|id| self.connections.get(&id));
+        if current.and_then(transfer).is_some() {
+            return None;
+        }
+
+        let waiting = self.connections.iter().filter_map(|(id, other)| Some((transfer(other)?, *id)));
+        let next = waiting.min().map(|(_, id)| id);
+        self.uploading[lane as usize] = next;
+        next
+    }
+
     /// During an upload, the peers that wait for theirs learn now and then that the node is busy, and not silent.
     fn notify_waiting(&mut self, cx: &mut Context<'_>) {
-        if self.uploading.is_none() || cx.now.since(self.notified) < UPLOAD_NOTICE {
+        if self.uploading.iter().all(Option::is_none) || cx.now.since(self.notified) < UPLOAD_NOTICE {
             return;
         }
         self.notified = cx.now;
         let total = self.total();
-        let is_waiting = |id, link: &SimLink| Some(id) != self.uploading && link.waiting_transfer(total).is_some();
+        let is_waiting = |id, link: &SimLink| {
+            let waits_in = |lane| self.uploading[lane as usize] != Some(id) && link.waiting_transfer(lane, total).is_some();
+            Lane::ALL.into_iter().any(waits_in)
+        };
         let waiting = self.connections.iter().filter(|(id, connection)| is_waiting(**id, &connection.link));
         let waiting: Vec<_> = waiting.map(|(id, connection)| (*id, connection.peer)).collect();
         for (id, peer) in waiting {
             if let Some(trip) = cx.world.trip(self.index, peer) {
-                let event = SimEvent::Deliver { connection: other(id), payload: Payload::chunk(0) };
+                let event = SimEvent::Deliver { connection: other(id), payload: Payload::chunk(0, Priority::Low) };
                 self.send_event(peer, cx.now + trip, event, cx);
             }
         }

@@ -1,29 +1,46 @@
 //! The line on which a node receives: all its peers share the bandwidth.
 
 use super::link::Payload;
-use crate::proto::{ConnectionId, Pacer, Priority, Time};
+use crate::proto::{ConnectionId, Outbox, Pacer, Time};
 use crate::small_map::SmallMap;
-use std::collections::VecDeque;
 use std::time::Duration;
 
-/// Payload that is not through yet.
-struct Transfer {
-    payload: Payload,
-    /// The bytes that are left.
-    left: usize,
-    priority: Priority,
+/// The payload of one connection that is not through yet.
+#[derive(Default)]
+struct Backlog {
+    /// Has no limits, because the payload has left its sender and must not be lost.
+    queue: Outbox<Payload>,
+    /// The end of the connection, which follows everything else.
+    end: Option<Payload>,
+}
+
+impl Backlog {
+    fn is_empty(&self) -> bool {
+        self.queue.is_empty() && self.end.is_none()
+    }
+
+    /// Takes at most `limit` bytes. Returns what arrives with them, and their number.
+    fn pop(&mut self, limit: usize) -> Option<(Payload, usize)> {
+        let Some(chunk) = self.queue.pop(limit) else { return Some((self.end.take()?, 0)) };
+        let bytes = chunk.range.len();
+
+        // The line may have split a chunk of the sender further.
+        let is_part = !chunk.is_last || matches!(chunk.message, Payload::Chunk { .. });
+        let payload = if is_part { Payload::chunk(bytes, chunk.priority) } else { chunk.message };
+        Some((payload, bytes))
+    }
 }
 
 /// What arrives over a line with limited bandwidth. The connections take turns, a chunk at a time.
 ///
-/// With TCP, what has no room on the line waits at its sender, which sends urgent messages first. Here it waits in the same order.
+/// With TCP, what has no room on the line waits at its sender, whose outbox decides the order. Here it waits in the same order.
 pub(super) struct Downlink {
     /// Bytes per second.
     bandwidth: u64,
-    /// What waits, by connection and in order. No queue is empty.
-    waiting: SmallMap<ConnectionId, VecDeque<Transfer>>,
-    /// What uses the line, and the size of the chunk.
-    current: Option<(ConnectionId, Transfer, usize)>,
+    /// What waits, by connection. No backlog is empty.
+    waiting: SmallMap<ConnectionId, Backlog>,
+    /// What arrives when the chunk that uses the line is through.
+    current: Option<(ConnectionId, Payload)>,
     /// What rounding the time of the last chunk to microseconds left over, so that the errors do not add up.
     remainder: u64,
 }
@@ -35,37 +52,29 @@ impl Downlink {
 
     /// Payload reaches the line. Returns when the next chunk is through, if the line was free.
     pub(super) fn push(&mut self, id: ConnectionId, payload: Payload, now: Time) -> Option<Time> {
-        let transfer = Transfer { left: payload.arriving(), priority: payload.priority(), payload };
-        let queue = self.waiting.get_or_default(id);
-        let place = queue.partition_point(|other| other.priority <= transfer.priority);
-        queue.insert(place, transfer);
+        let backlog = self.waiting.get_or_default(id);
+        if matches!(payload, Payload::End(_)) {
+            backlog.end = Some(payload);
+        } else {
+            let bytes = payload.arriving();
+            let priority = payload.priority();
+            backlog.queue.push_unbounded(payload, bytes, priority, now);
+        }
+
         if self.current.is_some() { None } else { self.start_after(id, now) }
     }
 
     /// The current chunk is through. Returns it, or the payload that it completes, and when the next one is through.
     pub(super) fn complete(&mut self, now: Time) -> (Option<(ConnectionId, Payload)>, Option<Time>) {
-        let Some((id, mut transfer, bytes)) = self.current.take() else { return (None, None) };
-        transfer.left -= bytes;
-        let arrived = if transfer.left == 0 {
-            match transfer.payload {
-                // The line may have split it further.
-                Payload::Chunk(_) => Payload::chunk(bytes),
-                payload => payload,
-            }
-        } else {
-            let queue = self.waiting.get_or_default(id);
-            let place = queue.partition_point(|other| other.priority < transfer.priority);
-            queue.insert(place, transfer);
-            Payload::chunk(bytes)
-        };
+        let Some((id, arrived)) = self.current.take() else { return (None, None) };
         (Some((id, arrived)), self.start_after(id, now))
     }
 
     /// A connection was closed. What its peer still sends ends soon, and is not received.
     pub(super) fn remove(&mut self, id: ConnectionId) {
-        if let Some(queue) = self.waiting.get_mut(&id) {
-            queue.retain(|transfer| matches!(transfer.payload, Payload::End(_)));
-            if queue.is_empty() {
+        if let Some(backlog) = self.waiting.get_mut(&id) {
+            backlog.queue = Outbox::new();
+            if backlog.is_empty() {
                 self.waiting.remove(&id);
             }
         }
@@ -75,13 +84,13 @@ impl Downlink {
     fn start_after(&mut self, last: ConnectionId, now: Time) -> Option<Time> {
         let mut following = self.waiting.iter().skip_while(|(id, _)| **id <= last).chain(&self.waiting);
         let id = *following.next()?.0;
-        let queue = self.waiting.get_mut(&id)?;
-        let transfer = queue.pop_front()?;
-        if queue.is_empty() {
+        let backlog = self.waiting.get_mut(&id)?;
+        let (payload, bytes) = backlog.pop(Pacer::new(Some(self.bandwidth)).max_chunk(None))?;
+        if backlog.is_empty() {
             self.waiting.remove(&id);
         }
-        let bytes = transfer.left.min(Pacer::new(Some(self.bandwidth)).max_chunk(None));
-        self.current = Some((id, transfer, bytes));
+
+        self.current = Some((id, payload));
         let time = bytes as u64 * 1_000_000 + self.remainder;
         self.remainder = time % self.bandwidth;
         Some(now + Duration::from_micros(time / self.bandwidth))

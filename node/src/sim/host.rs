@@ -4,6 +4,7 @@ use super::connections::ConnectionEnd;
 use super::dials::Dial;
 use super::disk::Disk;
 use super::downlink::Downlink;
+use super::link::Lanes;
 use super::mailbox::Mailbox;
 use super::miner::Miner;
 use super::queue::{Numbers, Queue, RemoteEvent, SimEvent};
@@ -55,8 +56,8 @@ pub(super) struct Host {
     pub(super) downlink: Option<Box<Downlink>>,
     /// Long messages are sent to one peer after the other.
     pub(super) sequential_uploads: bool,
-    /// The connection with the current one.
-    pub(super) uploading: Option<ConnectionId>,
+    /// The connection with the current upload of each lane.
+    pub(super) uploading: Lanes<Option<ConnectionId>>,
     /// When the peers that wait for theirs were last notified.
     pub(super) notified: Time,
     miner: Box<Miner>,
@@ -102,7 +103,7 @@ impl Host {
             uplink: (config.bandwidth != Bandwidth::default()).then(|| Box::new(Pacer::new(config.bandwidth.total))),
             downlink: None,
             sequential_uploads: false,
-            uploading: None,
+            uploading: Lanes::default(),
             notified: Time(0),
             config: Box::new(config),
             miner: Box::new(Miner::new(seed, index)),

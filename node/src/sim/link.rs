@@ -13,8 +13,8 @@ const LAST_HANDSHAKE_BYTES: usize = 180;
 pub(super) enum Payload {
     /// A message with the size of its frame, and how many bytes of it were sent before, in other chunks.
     Message { message: Arc<Message>, bytes: u32, before: u32, priority: Priority },
-    /// A chunk of a message, except the last, with its size.
-    Chunk(u32),
+    /// A chunk of a message, except the last, with its size and the message's priority.
+    Chunk { bytes: u32, priority: Priority },
     /// The dialer's last message of the transport's handshake.
     LastHandshake,
     /// The end of the connection. Boxed, because most payload is messages.
@@ -26,14 +26,14 @@ impl Payload {
         Self::Message { message: Arc::clone(message), bytes: clamped(bytes), before: 0, priority }
     }
 
-    pub(super) fn chunk(bytes: usize) -> Self {
-        Self::Chunk(clamped(bytes))
+    pub(super) fn chunk(bytes: usize, priority: Priority) -> Self {
+        Self::Chunk { bytes: clamped(bytes), priority }
     }
 
     /// Bytes on the wire, for the outbox.
     pub(super) fn bytes(&self) -> usize {
         match self {
-            Self::Message { bytes, .. } | Self::Chunk(bytes) => *bytes as usize,
+            Self::Message { bytes, .. } | Self::Chunk { bytes, .. } => *bytes as usize,
             Self::LastHandshake => LAST_HANDSHAKE_BYTES,
             Self::End(_) => 0,
         }
@@ -48,9 +48,9 @@ impl Payload {
     /// How urgent it is. Chunks of a message stay in order.
     pub(super) fn priority(&self) -> Priority {
         match self {
-            Self::Message { priority, before: 0, .. } => *priority,
+            Self::Message { priority, .. } | Self::Chunk { priority, .. } => *priority,
             Self::LastHandshake => Priority::Critical,
-            Self::Message { .. } | Self::Chunk(_) | Self::End(_) => Priority::Low,
+            Self::End(_) => Priority::Low,
         }
     }
 
@@ -64,6 +64,25 @@ impl Payload {
 fn clamped(bytes: usize) -> u32 {
     u32::try_from(bytes).unwrap_or(u32::MAX)
 }
+
+/// A line in which long messages wait for each other if uploads are sequential. Low priority has its own, so that it gets its share
+/// during an upload, and holds up no block.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Lane {
+    Main,
+    Low,
+}
+
+impl Lane {
+    pub(super) const ALL: [Self; 2] = [Self::Main, Self::Low];
+
+    pub(super) fn of(priority: Priority) -> Self {
+        if priority == Priority::Low { Self::Low } else { Self::Main }
+    }
+}
+
+/// A value for each [`Lane`].
+pub(super) type Lanes<T> = [T; Lane::ALL.len()];
 
 /// What a link does next.
 pub(super) enum Sent {
@@ -151,15 +170,10 @@ impl SimLink {
         }
     }
 
-    /// Since when a message waits that takes several chunks, if the link can send it.
-    pub(super) fn waiting_transfer(&self, total: Option<&Pacer>) -> Option<Time> {
-        Priority::ALL.into_iter().filter_map(|priority| self.waiting_chunks(priority, total)).min()
-    }
-
-    /// Whether the next message is such a one.
-    pub(super) fn continues_with_transfer(&self, total: Option<&Pacer>) -> bool {
-        let next = self.outbox.as_ref().and_then(|outbox| outbox.next_priority());
-        next.is_some_and(|priority| self.waiting_chunks(priority, total).is_some())
+    /// Since when a message of this lane waits that takes several chunks, if the link can send it.
+    pub(super) fn waiting_transfer(&self, lane: Lane, total: Option<&Pacer>) -> Option<Time> {
+        let priorities = Priority::ALL.into_iter().filter(|priority| Lane::of(*priority) == lane);
+        priorities.filter_map(|priority| self.waiting_chunks(priority, total)).min()
     }
 
     fn waiting_chunks(&self, priority: Priority, total: Option<&Pacer>) -> Option<Time> {
@@ -173,14 +187,21 @@ impl SimLink {
         self.outbox.as_ref().is_some_and(|outbox| outbox.is_backed_up())
     }
 
-    /// Queues a message. After the end of the connection it is dropped.
-    pub(super) fn push(&mut self, payload: Payload, priority: Priority, now: Time) -> Result<(), OutboxFull> {
+    /// Queues a message. After the end of the connection it is discarded. `on_dropped` gets the messages of low priority that the
+    /// outbox drops.
+    pub(super) fn push(
+        &mut self,
+        payload: Payload,
+        priority: Priority,
+        now: Time,
+        on_dropped: &mut dyn FnMut(Payload),
+    ) -> Result<(), OutboxFull> {
         if self.end.is_some() || self.ended {
             return Ok(());
         }
         let bytes = payload.bytes();
         let outbox = self.outbox.get_or_insert_default();
-        let result = outbox.push(payload, bytes, priority, now);
+        let result = outbox.push_and_report(payload, bytes, priority, now, on_dropped);
         self.waits = !outbox.is_empty();
         result
     }
@@ -220,24 +241,33 @@ impl SimLink {
     }
 
     /// Sends the next message, or returns when the link is free. `None` if nothing waits, a check is queued already, or the link
-    /// is cut. `total` is the bandwidth that the sender uses for all peers, if it is limited.
-    pub(super) fn next(&mut self, now: Time, mut total: Option<&mut Pacer>) -> Option<Sent> {
+    /// is cut. `total` is the bandwidth that the sender uses for all peers, if it is limited. Long messages stay in the outbox while
+    /// another link has `taken` their lane.
+    pub(super) fn next(&mut self, now: Time, total: Option<&mut Pacer>, taken: Lanes<bool>) -> Option<Sent> {
         if self.shaper.conditions.cut || (!self.waits && self.end.is_none()) {
             return None;
         }
-        let priority = self.outbox.as_ref().and_then(|outbox| outbox.next_priority()).unwrap_or(Priority::Critical);
+
+        let is_held = |priority| taken[Lane::of(priority) as usize] && self.waiting_chunks(priority, total.as_deref()).is_some();
+        let turn = self.outbox.as_ref().and_then(|outbox| outbox.next_turn(is_held));
+        if self.waits && turn.is_none() {
+            return None;
+        }
+
+        // Without a turn, only the end of the connection is left to send.
+        let priority = turn.map_or(Priority::Critical, |turn| turn.paced_as);
         let mut free = self.shaper.free().max(self.pacer.ready(priority));
         if let Some(total) = &total {
             // Links that have waited longer go first.
-            let turn = Duration::from_micros(u64::from(self.last_sent == now));
-            free = free.max(total.ready(priority) + turn);
+            let delay = Duration::from_micros(u64::from(self.last_sent == now));
+            free = free.max(total.ready(priority) + delay);
         }
         if free > now {
             let is_earlier = self.next_check.is_none_or(|at| free < at);
             return is_earlier.then(|| Sent::Wait(*self.next_check.insert(free)));
         }
         let max_chunk = self.max_chunk(total.as_deref());
-        let chunk = self.outbox.as_mut().and_then(|outbox| outbox.pop(max_chunk));
+        let chunk = self.outbox.as_mut().and_then(|outbox| outbox.pop_turn(turn?, max_chunk, now, total));
         self.waits = self.outbox.as_ref().is_some_and(|outbox| !outbox.is_empty());
         let Some(chunk) = chunk else {
             self.ended = true;
@@ -247,7 +277,6 @@ impl SimLink {
         let sent = self.shaper.transmit(now, chunk.range.len());
         self.last_sent = now;
         self.pacer.spend(chunk.range.len(), now);
-        total.iter_mut().for_each(|total| total.spend(chunk.range.len(), now));
         if sent.corrupted {
             // The record cannot be decrypted, so the receiver closes the connection.
             (self.ended, self.end) = (true, None);
@@ -256,7 +285,7 @@ impl SimLink {
             return Some(Sent::Arrives(sent.arrives, Payload::End(Box::new(reason))));
         }
         let payload = match chunk.message {
-            _ if !chunk.is_last => Payload::chunk(chunk.range.len()),
+            _ if !chunk.is_last => Payload::chunk(chunk.range.len(), chunk.priority),
             Payload::Message { message, bytes, priority, .. } => {
                 Payload::Message { message, bytes, priority, before: clamped(chunk.range.start) }
             }

@@ -468,4 +468,6 @@ impl Simulation {
 }
 
 #[cfg(test)]
+mod priority_tests;
+#[cfg(test)]
 mod tests;

@@ -66,7 +66,7 @@ impl FrameTimer {
     fn end_of_chunked(&self, decoder: &Decoder, priority: Priority) -> Option<Instant> {
         let size = decoder.partial_chunked(priority)? as u64;
         let start = self.chunked[priority as usize];
-        // More urgent frames between the chunks extend its time.
+        // Frames of other priorities between the chunks extend its time.
         Some(start.at + slowest_transfer(size + self.received - start.received))
     }
 }

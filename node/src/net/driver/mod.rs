@@ -522,6 +522,7 @@ impl Driver {
         let short_frame = shortened(message).map(|message| encode(&message));
         let compressed = LazyCell::new(|| compress(&frame));
         let now = Instant::now();
+        let mut dropped = Vec::new();
         for connection in to {
             let Some(OpenConnection { handle, closing, .. }) = self.connections.get_mut(connection) else { continue };
             handle.limits.on_sent(message.kind());
@@ -531,9 +532,14 @@ impl Driver {
                 self.shared.send_result(Input::Shortened { connection: *connection, message: Arc::clone(message) });
             }
             let frame = short_frame.or(compressed).unwrap_or(&frame);
-            if handle.push(frame, priority, now).is_err() {
+            if handle.push_and_report(frame, message, priority, now, &mut dropped).is_err() {
                 *closing = true;
                 handle.close(CloseReason::Abrupt(DisconnectReason::OutboxFull));
+            }
+
+            // The loop in `run` reads the deadline again before it waits.
+            for message in dropped.drain(..) {
+                self.behavior.on_dropped(self.now, *connection, &message);
             }
         }
     }

@@ -100,8 +100,7 @@ impl Driver {
             let (shared, handle, frame) = (Arc::clone(&self.shared), Arc::clone(&handle), encode(message));
             self.tasks.spawn(async move {
                 if shared.until_stopped(tokio::time::sleep(delay)).await.is_some() {
-                    // A datagram for which there is no room is lost.
-                    let _ = handle.push(&frame, priority, Instant::now());
+                    handle.push_delayed_datagram(&frame, priority, Instant::now());
                 }
             });
         }

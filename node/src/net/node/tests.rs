@@ -1,10 +1,12 @@
 use super::super::clock::Clock;
 use super::*;
 use crate::chain::{KeyPair, Transfer, ValidationJob};
-use crate::proto::{BehaviorWrapper, Config, Event, Input, Mining, NodeBehavior, Output, Time};
+use crate::proto::limits::OUTBOX_MESSAGES;
+use crate::proto::{BehaviorWrapper, Config, ConnectionId, Event, Input, Mining, NodeBehavior, Output, Priority, Time};
 use crate::store::fixture::{Chain, spec};
 use crate::store::{Batch, DiskSwitch, MemoryStore, SharedStore, Store};
 use crate::testing::nodes::TIMEOUT;
+use crate::wire::Message;
 use std::path::PathBuf;
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -118,6 +120,62 @@ async fn stop_after(output: Output, store: Box<dyn Store>) -> (Result<(), StopEr
     let result = node.stop().await;
     let inputs = inputs.lock().unwrap().clone();
     (result, inputs)
+}
+
+/// Overfills the outbox of each connection, and passes on what was dropped at the deadline that the report has set.
+struct Overfiller {
+    state: State,
+    dropped: Vec<Message>,
+    reports: tokio::sync::mpsc::UnboundedSender<Vec<Message>>,
+}
+
+fn numbered(nonce: usize) -> Message {
+    Message::Ping { nonce: nonce as u64, time: 0 }
+}
+
+impl NodeBehavior for Overfiller {
+    fn start(&mut self, now: Time, out: &mut Vec<Output>) {
+        self.state.start(now, out);
+    }
+
+    fn handle(&mut self, now: Time, input: Input, out: &mut Vec<Output>) {
+        match input {
+            Input::Connected { connection, .. } => {
+                // The first message makes room for others, as does the second. The last one finds none.
+                let priorities = [vec![Priority::Low], vec![Priority::Normal; OUTBOX_MESSAGES + 1], vec![Priority::Low]];
+                for (index, priority) in priorities.concat().into_iter().enumerate() {
+                    out.push(Output::Send { to: vec![connection], message: Arc::new(numbered(index)), priority });
+                }
+            }
+            Input::Deadline => self.reports.send(std::mem::take(&mut self.dropped)).unwrap(),
+            input => self.state.handle(now, input, out),
+        }
+    }
+
+    fn on_dropped(&mut self, _: Time, _: ConnectionId, message: &Message) {
+        self.dropped.push(message.clone());
+    }
+
+    fn next_deadline(&self) -> Time {
+        if self.dropped.is_empty() { Time::MAX } else { Time(0) }
+    }
+
+    fn state(&self) -> &State {
+        &self.state
+    }
+}
+
+#[tokio::test]
+async fn dropped_messages_of_low_priority_are_reported() {
+    let (reports, mut reported) = tokio::sync::mpsc::unbounded_channel();
+    let wrapper: BehaviorWrapper =
+        Arc::new(move |state| Box::new(Overfiller { state, dropped: Vec::new(), reports: reports.clone() }));
+    let node = Node::builder(ChainSpec::lab()).listen(([127, 0, 0, 1], 0)).behavior(wrapper).spawn().await.unwrap();
+    let _peer = Node::builder(ChainSpec::lab()).bootstrap(node.address()).spawn().await.unwrap();
+
+    // The test has one thread, so the connection sends nothing until all messages are queued.
+    let dropped = timeout(TIMEOUT, reported.recv()).await.expect("nothing is reported");
+    assert_eq!(dropped, Some(vec![numbered(0), numbered(OUTBOX_MESSAGES + 2)]));
 }
 
 #[tokio::test]

@@ -1,4 +1,8 @@
 //! The outbox: messages that wait to be sent to one peer. Both drivers use it.
+//!
+//! Critical and high priority always go first. Normal and low priority share what is left by the rule in [`LowShare`], which applies
+//! twice: each [`Outbox`] divides its link, and the [`Pacer`] of the node's uplink divides that between the links that have messages of
+//! normal priority and those that have only low ones.
 
 use super::limits::{EAGER_BACKLOG, OUTBOX_AGE, OUTBOX_BYTES, OUTBOX_MESSAGES, SEND_BURST, SMALL_CHUNK};
 use super::{Priority, Time};
@@ -22,6 +26,52 @@ const MIN_CHUNK: usize = 1_100;
 /// The largest size that a message counts with, in bytes: three quarters of the limit. So a larger message still fits, but only
 /// one at a time, and leaves room for urgent ones.
 const HEAVIEST: usize = OUTBOX_BYTES / 4 * 3;
+/// Bytes of normal priority that are sent for each byte of low priority while both wait, which gives low priority an eighth.
+const NORMAL_PER_LOW: u64 = 7;
+
+/// The share of a line that low priority is guaranteed, as a deficit counter.
+///
+/// Bytes of normal priority earn credit, and low priority goes first while there is any. A chunk may overdraw the credit, so a small
+/// message waits for only one chunk of a download. Without credit, low priority gets the bandwidth that nothing else wants, for free.
+#[derive(Clone, Copy, Debug, Default)]
+struct LowShare {
+    /// In bytes of normal priority.
+    credit: i64,
+}
+
+impl LowShare {
+    fn is_due(self) -> bool {
+        self.credit > 0
+    }
+
+    /// Counts bytes of normal priority. They earn nothing once the credit exceeds `most_saved`.
+    fn earn(&mut self, bytes: usize, most_saved: u64) {
+        if self.credit <= 0 || self.credit.unsigned_abs() <= most_saved {
+            self.credit = self.credit.saturating_add_unsigned(bytes as u64);
+        }
+    }
+
+    /// Counts bytes of low priority.
+    fn charge(&mut self, bytes: usize) {
+        if self.is_due() {
+            self.credit = self.credit.saturating_sub_unsigned((bytes as u64).saturating_mul(NORMAL_PER_LOW));
+        }
+    }
+
+    fn forgive_debt(&mut self) {
+        self.credit = self.credit.max(0);
+    }
+}
+
+/// What an outbox sends next.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Turn {
+    /// The priority of the message.
+    priority: Priority,
+    /// The priority to pass to [`Pacer::ready`]. It is normal for a message of low priority that takes its share of a link, because
+    /// the messages behind it would otherwise have to wait for the floods on other links.
+    pub(crate) paced_as: Priority,
+}
 
 /// Bytes of a message that are sent together.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -67,6 +117,9 @@ pub struct OutboxStats {
 ///
 /// Large messages are sent in [chunks](Chunk). More urgent messages are sent between them.
 ///
+/// Critical and high priority always go first. While messages of both normal and low priority wait, low priority gets an eighth of the
+/// bytes, so those two may overtake each other.
+///
 /// Pushing and popping take constant time.
 #[derive(Debug)]
 pub struct Outbox<M> {
@@ -78,12 +131,23 @@ pub struct Outbox<M> {
     /// Bytes, each message counted with at most [`HEAVIEST`].
     weight: usize,
     dropped: u64,
+    low_share: LowShare,
+    /// Whether the uplink has been charged for the rest of the first message of low priority.
+    is_prepaid: bool,
 }
 
 impl<M: Clone> Outbox<M> {
     /// Creates an empty outbox.
     pub fn new() -> Self {
-        Self { queues: Default::default(), sent: [0; CLASSES], bytes: 0, weight: 0, dropped: 0 }
+        Self {
+            queues: Default::default(),
+            sent: [0; CLASSES],
+            bytes: 0,
+            weight: 0,
+            dropped: 0,
+            low_share: LowShare::default(),
+            is_prepaid: false,
+        }
     }
 
     /// Queues a message of `bytes`. Drops messages of low priority that are too old, or if there is no room.
@@ -91,37 +155,80 @@ impl<M: Clone> Outbox<M> {
     /// # Errors
     /// [`OutboxFull`] if neither this message nor any other may be dropped. The message was not queued.
     pub fn push(&mut self, message: M, bytes: usize, priority: Priority, now: Time) -> Result<(), OutboxFull> {
-        let class = priority as usize;
+        self.push_and_report(message, bytes, priority, now, &mut |_| {})
+    }
+
+    /// Queues a message like [`Outbox::push`], and passes each dropped message of low priority to `on_dropped`, which may be the new one.
+    pub(crate) fn push_and_report(
+        &mut self,
+        message: M,
+        bytes: usize,
+        priority: Priority,
+        now: Time,
+        on_dropped: &mut dyn FnMut(M),
+    ) -> Result<(), OutboxFull> {
         for class in FIRST_DROPPABLE..CLASSES {
             let is_old = |(_, _, since): &(M, usize, Time)| now.since(*since) >= OUTBOX_AGE;
             while self.queues[class].get(self.started(class)).is_some_and(is_old) {
-                self.remove(class, self.started(class));
-                self.dropped += 1;
+                self.drop_oldest(class, on_dropped);
             }
         }
-        while self.len() >= OUTBOX_MESSAGES || self.weight + weight(bytes) > OUTBOX_BYTES {
+
+        let class = priority as usize;
+        while !self.has_room(bytes) {
             match (0..CLASSES).rev().find(|class| self.queues[*class].len() > self.started(*class)) {
-                Some(lowest) if lowest >= class.max(FIRST_DROPPABLE) => {
-                    self.remove(lowest, self.started(lowest));
-                    self.dropped += 1;
-                }
+                Some(lowest) if lowest >= class.max(FIRST_DROPPABLE) => self.drop_oldest(lowest, on_dropped),
                 _ if class >= FIRST_DROPPABLE => {
-                    self.dropped += 1;
+                    self.count_dropped(message, class, on_dropped);
                     return Ok(());
                 }
                 _ => return Err(OutboxFull),
             }
         }
-        self.queues[class].push_back((message, bytes, now));
-        self.bytes += bytes;
-        self.weight += weight(bytes);
+
+        self.push_unbounded(message, bytes, priority, now);
         Ok(())
     }
 
-    /// Returns what to send next: at most `limit` bytes of the oldest message of the highest priority. Removes the message with its
-    /// last chunk.
+    /// Whether a message of `bytes` fits without dropping another.
+    pub(crate) fn has_room(&self, bytes: usize) -> bool {
+        self.len() < OUTBOX_MESSAGES && self.weight + weight(bytes) <= OUTBOX_BYTES
+    }
+
+    /// Queues a message regardless of the limits, and drops nothing.
+    pub(crate) fn push_unbounded(&mut self, message: M, bytes: usize, priority: Priority, now: Time) {
+        self.queues[priority as usize].push_back((message, bytes, now));
+        self.bytes += bytes;
+        self.weight += weight(bytes);
+    }
+
+    /// Returns what to send next: at most `limit` bytes of the oldest message of the [next priority](Outbox::next_priority). Removes
+    /// the message with its last chunk.
     pub fn pop(&mut self, limit: usize) -> Option<Chunk<M>> {
-        let priority = self.next_priority()?;
+        self.pop_from(self.next_priority()?, limit)
+    }
+
+    /// Returns at most `limit` bytes of the message whose turn it is, and charges them to `uplink`, which all links of the node share.
+    pub(crate) fn pop_turn(&mut self, turn: Turn, limit: usize, now: Time, uplink: Option<&mut Pacer>) -> Option<Chunk<M>> {
+        let size = self.queues[turn.priority as usize].front()?.1;
+        let chunk = self.pop_from(turn.priority, limit)?;
+        let Some(uplink) = uplink else { return Some(chunk) };
+
+        uplink.spend(chunk.range.len(), now);
+        match turn.paced_as {
+            Priority::Normal => uplink.low_share.earn(chunk.range.len(), uplink.burst_bytes()),
+            // The whole message is charged at once, and then finishes at the pace of normal priority. If all links trickled out
+            // their frames through an eighth of the uplink, the receivers would time out.
+            Priority::Low if uplink.low_share.is_due() => {
+                uplink.low_share.charge(size - chunk.range.start);
+                self.is_prepaid = !chunk.is_last;
+            }
+            _ => {}
+        }
+        Some(chunk)
+    }
+
+    fn pop_from(&mut self, priority: Priority, limit: usize) -> Option<Chunk<M>> {
         let class = priority as usize;
         let (message, bytes, _) = self.queues[class].front()?;
         let start = self.sent[class];
@@ -133,12 +240,36 @@ impl<M: Clone> Outbox<M> {
         } else {
             self.sent[class] = end;
         }
+
+        match priority {
+            Priority::Critical | Priority::High => {}
+            Priority::Normal => self.low_share.earn(chunk.range.len(), 0),
+            Priority::Low => {
+                self.low_share.charge(chunk.range.len());
+                self.is_prepaid &= !chunk.is_last;
+            }
+        }
         Some(chunk)
     }
 
-    /// Priority of the next message.
+    /// Priority of the next message: the highest that waits, or low priority when its share is due.
     pub fn next_priority(&self) -> Option<Priority> {
-        Priority::ALL.into_iter().find(|priority| !self.queues[*priority as usize].is_empty())
+        self.next_turn(|_| false).map(|turn| turn.priority)
+    }
+
+    /// Chooses what to send next. `is_held` says whether the oldest message of a priority has to wait for something else. Such a
+    /// message holds up the less urgent ones too, except those of low priority.
+    pub(crate) fn next_turn(&self, is_held: impl Fn(Priority) -> bool) -> Option<Turn> {
+        let highest = Priority::ALL.into_iter().find(|priority| !self.queues[*priority as usize].is_empty())?;
+        let can_send_low = !self.queues[Priority::Low as usize].is_empty() && !is_held(Priority::Low);
+
+        if highest == Priority::Low || is_held(highest) {
+            let paced_as = if self.is_prepaid { Priority::Normal } else { Priority::Low };
+            return can_send_low.then_some(Turn { priority: Priority::Low, paced_as });
+        }
+
+        let yields = highest == Priority::Normal && can_send_low && self.low_share.is_due();
+        Some(Turn { priority: if yields { Priority::Low } else { highest }, paced_as: highest })
     }
 
     /// The oldest message of a priority, and when it was queued.
@@ -178,11 +309,25 @@ impl<M: Clone> Outbox<M> {
         usize::from(self.sent[class] > 0)
     }
 
-    fn remove(&mut self, class: usize, index: usize) {
-        if let Some((_, bytes, _)) = self.queues[class].remove(index) {
-            self.bytes -= bytes;
-            self.weight -= weight(bytes);
+    /// Drops the oldest message of a class of which nothing was sent yet.
+    fn drop_oldest(&mut self, class: usize, on_dropped: &mut dyn FnMut(M)) {
+        if let Some(message) = self.remove(class, self.started(class)) {
+            self.count_dropped(message, class, on_dropped);
         }
+    }
+
+    fn count_dropped(&mut self, message: M, class: usize, on_dropped: &mut dyn FnMut(M)) {
+        self.dropped += 1;
+        if class == Priority::Low as usize {
+            on_dropped(message);
+        }
+    }
+
+    fn remove(&mut self, class: usize, index: usize) -> Option<M> {
+        let (message, bytes, _) = self.queues[class].remove(index)?;
+        self.bytes -= bytes;
+        self.weight -= weight(bytes);
+        Some(message)
     }
 }
 
@@ -209,12 +354,14 @@ pub struct Pacer {
     limit: Option<u64>,
     /// When everything sent so far would have left at the limited rate.
     next_free: Time,
+    /// Only [`Outbox::pop_turn`] earns credit, so it stays zero unless this is a node's uplink.
+    low_share: LowShare,
 }
 
 impl Pacer {
     /// Creates an unused pacer with a limit in bytes per second.
     pub fn new(limit: Option<u64>) -> Self {
-        Self { limit, next_free: Time(0) }
+        Self { limit, next_free: Time(0), low_share: LowShare::default() }
     }
 
     /// Whether there is a limit.
@@ -224,8 +371,20 @@ impl Pacer {
 
     /// When the next message of this priority may be sent. Less urgent messages leave a share of the burst to more urgent ones.
     pub fn ready(&self, priority: Priority) -> Time {
-        let share = CLASSES as u32 - priority as u32;
-        Time(self.next_free.0.saturating_sub((SEND_BURST * share / CLASSES as u32).as_micros() as u64))
+        let eighths = match priority {
+            Priority::Critical => 8,
+            Priority::High => 6,
+            Priority::Low if self.low_share.is_due() => 5,
+            Priority::Normal => 4,
+            Priority::Low => 2,
+        };
+        Time(self.next_free.0.saturating_sub((SEND_BURST * eighths / 8).as_micros() as u64))
+    }
+
+    /// Bytes that the limit allows in [`SEND_BURST`]. Low priority may save that much credit, because a link that waits only
+    /// notices it when its timer ends, and on a fast uplink several chunks have left by then.
+    fn burst_bytes(&self) -> u64 {
+        self.limit.unwrap_or(0).saturating_mul(SEND_BURST.as_micros() as u64) / 1_000_000
     }
 
     /// Bytes that may be sent at once, if `total` also limits them.
@@ -237,6 +396,11 @@ impl Pacer {
     /// Records that something was sent.
     pub fn spend(&mut self, bytes: usize, now: Time) {
         if let Some(limit) = self.limit {
+            // The line has been idle, so nothing is left to make up for.
+            if self.next_free < now {
+                self.low_share.forgive_debt();
+            }
+
             // A sixteenth is left for the burst and for one chunk.
             let micros = (bytes as u64).saturating_mul(16 * 1_000_000) / limit.saturating_mul(15).max(1);
             self.next_free = self.next_free.max(now) + Duration::from_micros(micros);

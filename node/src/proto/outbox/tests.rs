@@ -103,6 +103,61 @@ fn old_messages_are_dropped_unless_they_are_urgent_or_sent_in_part() {
     assert_eq!(drain(&mut outbox), ["block", "started", "late"]);
 }
 
+const CHUNK: usize = 4_000;
+
+#[test]
+fn small_message_of_low_priority_waits_for_one_chunk() {
+    let mut outbox = Outbox::new();
+    outbox.push("block", 1_000 * CHUNK, Normal, START).unwrap();
+
+    for _ in 0..10 {
+        outbox.push("chat", 100, Low, START).unwrap();
+        let next = [outbox.pop(CHUNK), outbox.pop(CHUNK)];
+        assert!(next.iter().flatten().any(|chunk| chunk.message == "chat"), "{next:?}");
+    }
+}
+
+#[test]
+fn low_priority_gets_an_eighth_whatever_the_sizes() {
+    for (normal_size, low_size) in [(100_000, 100), (100_000, 60_000), (1_000, 4_000)] {
+        let mut outbox = Outbox::new();
+        let mut sent = [0; CLASSES];
+
+        // What a priority sends, or fails to send, while it is alone doesn't count later.
+        for priority in [Normal, Low] {
+            outbox.push((), 1_000 * CHUNK, priority, START).unwrap();
+            while outbox.pop(CHUNK).is_some() {}
+        }
+
+        while sent.iter().sum::<usize>() < 500 * CHUNK {
+            for (priority, size) in [(Normal, normal_size), (Low, low_size)] {
+                if outbox.oldest(priority).is_none() {
+                    outbox.push((), size, priority, START).unwrap();
+                }
+            }
+            let announced = outbox.next_priority();
+            let chunk = outbox.pop(CHUNK).unwrap();
+            assert_eq!(announced, Some(chunk.priority));
+            sent[chunk.priority as usize] += chunk.range.len();
+        }
+
+        let share = sent[Low as usize] as f64 / sent.iter().sum::<usize>() as f64;
+        assert!((0.12..0.13).contains(&share), "{share} with sizes of {normal_size} and {low_size}");
+    }
+}
+
+#[test]
+fn urgent_messages_go_before_the_share_of_low_priority() {
+    let mut outbox = Outbox::new();
+    outbox.push("answer", 2 * CHUNK, Normal, START).unwrap();
+    outbox.push("chat", 100, Low, START).unwrap();
+    outbox.pop(CHUNK).unwrap();
+
+    outbox.push("new block", CHUNK, High, START).unwrap();
+    outbox.push("pong", 21, Critical, START).unwrap();
+    assert_eq!(drain(&mut outbox), ["pong", "new block", "chat", "answer"]);
+}
+
 const URGENT_BYTES: usize = 21;
 
 /// Sends as much as the pacer allows for ten seconds. Returns when each chunk was sent, and its size.

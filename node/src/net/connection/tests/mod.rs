@@ -623,3 +623,4 @@ fn idle_connection_takes_little_memory() {
 
 mod close;
 mod conditions;
+mod priorities;
