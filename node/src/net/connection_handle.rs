@@ -1,5 +1,6 @@
 //! State that the node task and a connection's task share: the outbox, link conditions, and whether to close.
 
+use super::limits::TURN_DELAY;
 use super::pause_control::PauseControl;
 use super::tap::Tap;
 use crate::capture::{Frame, Way};
@@ -32,6 +33,8 @@ struct SharedState {
     pacer: Pacer,
     /// Until when the pacers have held back the frame that [`ConnectionHandle::pop_frames`] last tried to take.
     held_until: Time,
+    /// When the connection last used the uplink for a frame that wasn't urgent.
+    last_turn: Time,
     close: Option<CloseReason>,
     /// Link conditions that the task has not seen yet.
     new_conditions: Option<LinkConditions>,
@@ -45,12 +48,40 @@ pub struct Uplink {
     /// The zero point of the pacers' time.
     started: Instant,
     bandwidth: Bandwidth,
-    pacer: Mutex<Pacer>,
+    line: Mutex<Line>,
+}
+
+/// The bandwidth for all peers, and whose turn it is.
+///
+/// Connections that wait with the same priority would all wake at the same time, and the same one could win each race. So all but the
+/// one that has waited longest wake [`TURN_DELAY`] later. If that one doesn't show up, no bandwidth is lost.
+struct Line {
+    pacer: Pacer,
+    /// For each priority, the earliest last turn among the connections that have been refused since its last frame.
+    longest_waiting: [Option<Time>; Priority::ALL.len()],
+}
+
+impl Line {
+    /// When a connection whose last turn was at this time may send.
+    fn ready(&self, priority: Priority, last_turn: Time) -> Time {
+        let is_behind = self.longest_waiting[priority as usize].is_some_and(|other| other < last_turn);
+        self.pacer.ready(priority) + if is_behind { TURN_DELAY } else { Duration::ZERO }
+    }
+
+    fn note_waiting(&mut self, priority: Priority, last_turn: Time) {
+        let longest = &mut self.longest_waiting[priority as usize];
+        *longest = Some(longest.map_or(last_turn, |other| other.min(last_turn)));
+    }
+
+    fn end_turn(&mut self, priority: Priority) {
+        self.longest_waiting[priority as usize] = None;
+    }
 }
 
 impl Uplink {
     pub fn new(bandwidth: Bandwidth) -> Self {
-        Self { started: Instant::now(), bandwidth, pacer: Mutex::new(Pacer::new(bandwidth.total)) }
+        let line = Line { pacer: Pacer::new(bandwidth.total), longest_waiting: Default::default() };
+        Self { started: Instant::now(), bandwidth, line: Mutex::new(line) }
     }
 }
 
@@ -233,29 +264,45 @@ impl ConnectionHandle {
     /// frames are moved in chunks if the peer supports that. Returns whether there were any.
     pub(super) fn pop_frames(&self, now: Instant, bytes: usize, into: &mut VecDeque<Bytes>) -> bool {
         let mut state = lock(&self.state);
-        let SharedState { outbox, pacer, held_until, .. } = &mut *state;
-        let mut total = self.uplink.bandwidth.total.map(|_| lock(&self.uplink.pacer));
+        let SharedState { outbox, pacer, held_until, last_turn, .. } = &mut *state;
+        let mut total = self.uplink.bandwidth.total.map(|_| lock(&self.uplink.line));
         let time = self.time(now);
         let mut taken = 0;
         *held_until = Time(0);
         while taken < bytes
             && let Some(turn) = outbox.next_turn(|_| false)
         {
-            let ready = pacer.ready(turn.paced_as).max(total.as_ref().map_or(Time(0), |total| total.ready(turn.paced_as)));
+            let takes_turns = turn.paced_as >= Priority::Normal;
+            let link_ready = pacer.ready(turn.paced_as);
+            let ready = total.as_ref().map_or(link_ready, |total| total.ready(turn.paced_as, *last_turn).max(link_ready));
             if ready > time {
                 *held_until = ready;
+                if let Some(total) = &mut total
+                    && takes_turns
+                    && ready > link_ready
+                {
+                    total.note_waiting(turn.paced_as, *last_turn);
+                }
                 break;
             }
 
+            if let Some(total) = &mut total
+                && takes_turns
+            {
+                total.end_turn(turn.paced_as);
+                *last_turn = time;
+            }
+
+            let uplink = total.as_mut().map(|total| &mut total.pacer);
             let limit = if !self.supports(Capabilities::CHUNKS) {
                 usize::MAX
-            } else if total.is_some() || pacer.is_limited() || bytes < SMALL_CHUNK {
-                pacer.max_chunk(total.as_deref())
+            } else if uplink.is_some() || pacer.is_limited() || bytes < SMALL_CHUNK {
+                pacer.max_chunk(uplink.as_deref())
             } else {
                 // What is written together needs no smaller chunks.
                 (bytes - taken).clamp(SMALL_CHUNK, MAX_CHUNK)
             };
-            let Some(chunk) = outbox.pop_turn(turn, limit, time, total.as_deref_mut()) else { break };
+            let Some(chunk) = outbox.pop_turn(turn, limit, time, uplink) else { break };
             let data = chunk.message.frame.slice(chunk.range.clone());
             if !chunk.is_whole() {
                 into.push_back(Bytes::copy_from_slice(&chunk_header(chunk.priority, data.len())));
@@ -280,10 +327,10 @@ impl ConnectionHandle {
         }
         let state = lock(&self.state);
         let priority = state.outbox.next_turn(|_| false)?.paced_as;
-        let total = self.uplink.bandwidth.total.map_or(Time(0), |_| lock(&self.uplink.pacer).ready(priority));
+        let total = self.uplink.bandwidth.total.map_or(Time(0), |_| lock(&self.uplink.line).ready(priority, state.last_turn));
         let ready = state.pacer.ready(priority).max(total);
 
-        // Another connection may have earned low priority its turn since `pop_frames` gave up. The task still needs a timer then.
+        // Another connection may have made it this one's turn since `pop_frames` gave up. The task still needs a timer then.
         let time = self.time(now);
         let wait = if ready > time { ready.since(time) } else { state.held_until.since(time) };
         (!wait.is_zero()).then(|| now + wait)

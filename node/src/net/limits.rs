@@ -74,6 +74,9 @@ pub const TRANSIT_BYTES: usize = 8 << 20;
 /// How far ahead a link with conditions accepts frames. Timers tick in milliseconds, and a link that waits for one loses
 /// bandwidth.
 pub const TRANSIT_AHEAD: Duration = Duration::from_millis(5);
+/// How much later a connection may use a limited uplink while another one has waited longer: two ticks of the timers, and less than the
+/// eighth of [`SEND_BURST`](crate::proto::limits::SEND_BURST) that separates the priorities.
+pub(super) const TURN_DELAY: Duration = Duration::from_millis(2);
 /// Longest timer. Tasks that wait longer set it again.
 pub const MAX_TIMER: Duration = Duration::from_secs(3_600);
 /// Time between two bytes of a node with slow writes: slow enough for any deadline, fast enough to look like a working

@@ -87,3 +87,20 @@ async fn long_frames_of_low_priority_beside_a_download_do_not_time_out() {
         tokio::time::timeout_at(end, link.receiver.message()).await.expect("the frame starves");
     }
 }
+
+#[tokio::test(start_paused = true)]
+async fn floods_of_low_priority_take_turns_beside_a_download() {
+    let uplink = uplink(RATE);
+    let mut links = Vec::new();
+    for priority in [Normal, Low, Low, Low] {
+        let mut link = Link::new(&uplink).await;
+        link.send(priority, 100, 900);
+        links.push(tokio::spawn(async move { link.rate(Duration::from_secs(20)).await }));
+    }
+
+    let mut rates = Vec::new();
+    for link in links {
+        rates.push(link.await.unwrap());
+    }
+    assert!(rates.iter().all(|rate| *rate > 0.01 * RATE as f64), "{rates:?}");
+}
