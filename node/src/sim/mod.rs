@@ -468,6 +468,4 @@ impl Simulation {
 }
 
 #[cfg(test)]
-mod priority_tests;
-#[cfg(test)]
 mod tests;

@@ -1,10 +1,10 @@
 //! How priorities share a limited bandwidth, and what becomes of dropped messages. A script takes the place of the state machine.
 
-use super::*;
 use crate::chain::TxId;
 use crate::proto::Priority::{Low, Normal};
 use crate::proto::limits::{OUTBOX_AGE, OUTBOX_MESSAGES};
 use crate::proto::{Bandwidth, ConnectionId, Input, Output, Priority};
+use crate::sim::*;
 use crate::wire::{Message, encoded_len};
 use std::sync::Mutex;
 

@@ -1,3 +1,5 @@
+mod priorities;
+
 use super::*;
 use crate::chain::Stored;
 use crate::proto::{DisconnectReason, Event, Mining, NodeEvent};
