@@ -167,7 +167,7 @@ fn state_of_a_run_has_layers_without_cycles() {
 }
 
 /// The modules of the state machine. Each uses the internals of those before it only.
-const PROTO: [&str; 34] = [
+const PROTO: [&str; 35] = [
     "limits",
     "block_details",
     "time",
@@ -177,6 +177,7 @@ const PROTO: [&str; 34] = [
     "value",
     "connection",
     "event",
+    "feed",
     "timers",
     "counters",
     "io",
@@ -197,7 +198,7 @@ const PROTO: [&str; 34] = [
     "report",
     "miner",
     "payments",
-    "pushers",
+    "gossip",
     "relay",
     "sync",
     "protocols",

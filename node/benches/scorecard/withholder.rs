@@ -24,6 +24,10 @@ impl NodeBehavior for Withholder {
         NodeBehavior::count_arriving(&mut self.0, now, connection, bytes);
     }
 
+    fn on_dropped(&mut self, now: Time, connection: ConnectionId, message: &Message) {
+        NodeBehavior::on_dropped(&mut self.0, now, connection, message);
+    }
+
     fn next_deadline(&self) -> Time {
         NodeBehavior::next_deadline(&self.0)
     }

@@ -6,7 +6,7 @@ use super::tap::Tap;
 use crate::capture::{Frame, Way};
 use crate::link::{LinkConditions, Packets, Shaper};
 use crate::proto::limits::SMALL_CHUNK;
-use crate::proto::{Bandwidth, CloseReason, Outbox, OutboxFull, OutboxStats, Pacer, Priority, ReceiveLimits, Time};
+use crate::proto::{Bandwidth, CloseReason, Outbox, OutboxFull, OutboxStats, Pacer, Priority, ReceiveLimits, Time, is_reported};
 use crate::util::lock;
 use crate::wire::limits::{LENGTH_BYTES, MAX_CHUNK};
 use crate::wire::{Capabilities, Message, chunk_header};
@@ -21,7 +21,7 @@ use tokio::time::Instant;
 #[derive(Clone)]
 struct QueuedFrame {
     frame: Bytes,
-    /// The message to report if the frame is dropped. Only low priority has one, so no block is kept alive.
+    /// The message to report if the frame is dropped. Only those that are [reported](is_reported) are kept.
     message: Option<Arc<Message>>,
     /// [`ConnectionHandle::written`] when it was queued.
     written: u64,
@@ -191,8 +191,8 @@ impl ConnectionHandle {
         self.enqueue(self.queued(frame, None), priority, now, &mut |_| {})
     }
 
-    /// Queues the frame of a message like [`ConnectionHandle::push`], and adds the messages of low priority that the outbox drops to
-    /// `dropped`.
+    /// Queues the frame of a message like [`ConnectionHandle::push`], and adds the [reported](is_reported) messages that the outbox drops
+    /// to `dropped`.
     pub(super) fn push_and_report(
         &self,
         frame: &Bytes,
@@ -201,7 +201,7 @@ impl ConnectionHandle {
         now: Instant,
         dropped: &mut Vec<Arc<Message>>,
     ) -> Result<(), OutboxFull> {
-        let message = (priority == Priority::Low).then(|| Arc::clone(message));
+        let message = is_reported(message, priority).then(|| Arc::clone(message));
         self.enqueue(self.queued(frame, message), priority, now, &mut |queued| dropped.extend(queued.message))
     }
 

@@ -5,7 +5,7 @@ use crate::wire::limits::MAX_PAYLOAD;
 use std::time::Duration;
 
 #[allow(deprecated, reason = "its path in earlier releases")]
-pub use crate::compat::DUPLICATE_KEY_PINGS;
+pub use crate::compat::{DUPLICATE_KEY_PINGS, PUBLISH_TIMEOUTS, TRANSACTION_REQUEST};
 
 /// Limit of messages that wait for one peer.
 pub const OUTBOX_MESSAGES: usize = 1_000;
@@ -250,14 +250,14 @@ pub const LOW_WORK_HEADERS: u64 = 10_000;
 /// Headers are cheap if they have less than this share of the chain's initial difficulty, on average.
 pub(super) const CHEAP_HEADER_DIVISOR: u128 = 4;
 
-/// Limit of transactions in the inventory.
+/// Limit of transactions in the inventory. Published messages have an inventory of the same size.
 pub const SEEN_IDS: usize = 100_000;
 /// How long transactions stay in the inventory; at least half of it.
 pub const SEEN_TIME: Duration = Duration::from_secs(300);
 
 /// Limit of transactions requested from one peer. Further ones wait, unless another peer sends them first.
 pub const TRANSACTIONS_IN_FLIGHT: usize = 100;
-/// Announced transactions that wait for each peer: 128 KiB. Polls bring back any beyond that.
+/// Announced transactions that wait for each peer: about 700 KB. Polls bring back any beyond that.
 pub(super) const OFFERED_TRANSACTIONS: usize = 4_096;
 /// Rejected transactions whose reasons are looked at after each block. Older ones can be fetched again at once.
 pub(super) const REJECTIONS: usize = 2_000;
@@ -267,17 +267,23 @@ pub(super) const POLL_PINGS: u32 = 2;
 pub(super) const POLL_INTERVAL: (Duration, Duration) = (Duration::from_secs(4), Duration::from_secs(240));
 /// Least time between two turns of the same peer.
 pub(super) const POLL_REPEAT: Duration = Duration::from_secs(30);
-/// Pause for each known id in the answer to a poll, so that polls that bring nothing take at most 500 bytes a second.
+/// Pause for each known id in the answer to a poll, so that routine polls take at most half of [`REPAIR_RATE`].
 pub(super) const POLL_PAUSE_PER_ID: Duration = Duration::from_millis(64);
+/// Bytes per second that all repairs of a node may take: an eighth of the slowest acceptable connection.
+pub(super) const REPAIR_RATE: u64 = SLOWEST_CONNECTION / 8;
+/// Bytes that repairs may take at once: four full lists of ids.
+pub(super) const REPAIR_BURST: u64 = 128 << 10;
 /// Blocks after which a peer is polled if its list was full. The first answers may be from before the block.
 pub(super) const BACKLOG_POLLS: u8 = 3;
-/// Time after which a transaction is requested from another peer.
-pub const TRANSACTION_REQUEST: Duration = Duration::from_secs(2);
+/// Longest time before an item is requested from another peer. The largest one takes 8 s over the slowest acceptable connection.
+pub(super) const LONGEST_FETCH: Duration = Duration::from_secs(10);
+/// How long a peer that has failed to deliver an item is asked last, unless it delivers another one in time.
+pub(super) const FAILED_FETCH_MEMORY: Duration = Duration::from_secs(300);
 /// Limit of transactions whose signatures are being checked. Beyond it new ones are dropped without a penalty.
 pub const TRANSACTIONS_CHECKING: usize = 20_000;
 /// Peers that a node asks to push transactions or published messages. With fewer, these take much longer to reach all nodes.
 pub const FULL_LINKS: usize = 3;
-/// Time before transactions are announced to the other peers; at most twice as long.
+/// The longest interval of late announcements, unless transactions are collected for longer.
 pub const LATE_ANNOUNCEMENT: Duration = Duration::from_secs(2);
 /// Transactions announced to a new peer.
 pub const ANNOUNCE_TO_NEW: usize = 1_000;
@@ -316,7 +322,7 @@ pub const FAILED_PAYMENTS: usize = 1_000;
 /// The first and the longest interval between announcements of a payment that is in no block. It doubles each time. The longest
 /// one exceeds [`SEEN_TIME`], so that even a peer that has rejected the payment checks it again.
 pub const REANNOUNCEMENT: (Duration, Duration) = (Duration::from_secs(15), Duration::from_secs(600));
-/// Payments that are announced again at a time: about 300 KB for each peer.
+/// Payments that are announced again at a time: 64 KB of ids for each peer.
 pub const REANNOUNCED: usize = 2_000;
 /// How long a reversed payment needs the attention of the node's user.
 pub const REVERSAL_WARNING: Duration = Duration::from_secs(3_600);
@@ -487,6 +493,10 @@ pub const PROTOCOL_RATE: u64 = 12_000;
 pub const PUBLISH_BURST: u64 = 1_000;
 /// The same per second.
 pub const PUBLISH_RATE: u64 = 250;
+/// What a published message with this many bytes of data counts against [`PUBLISH_BURST`] and [`PUBLISH_RATE`].
+pub const fn publish_cost(bytes: usize) -> u64 {
+    1 + bytes as u64 / 1_024
+}
 /// Announcements of unknown messages that are accepted from a peer: at once, and per second.
 #[deprecated(since = "0.1.6", note = "a node remembers the last `PUBLICATIONS` announcements of every peer")]
 pub const ANNOUNCE_BURST: u64 = 2_000;
@@ -495,10 +505,8 @@ pub const ANNOUNCE_BURST: u64 = 2_000;
 pub const ANNOUNCE_RATE: u64 = 1_000;
 /// Published messages with more data are announced instead of pushed: their redundant copies would cost more than a round trip.
 pub(super) const PUSHED_DATA: usize = 8 << 10;
-/// The shortest interval of the late announcements of published messages.
+/// The shortest interval of late announcements.
 pub const PUBLISH_ANNOUNCE: Duration = Duration::from_millis(100);
-/// A peer that sends other data gets this many timeouts to answer a request for a published message.
-pub const PUBLISH_TIMEOUTS: u32 = 5;
 /// Published messages that are kept for peers that missed them: at most 64 MiB.
 pub const PUBLICATIONS: usize = 1_024;
 /// Peers remembered for each announced message.

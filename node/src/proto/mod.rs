@@ -18,7 +18,7 @@
 //! | `protocols` | custom protocols, and the relay of published messages |
 //!
 //! `peers` is below the other components: `peer_data` has what they remember about each peer. `relay` and `protocols` share
-//! `pushers`, the rule for who sends new items in full. No two modules use each other.
+//! `gossip`, which spreads their items and fetches the missing ones. No two modules use each other.
 
 mod barrier;
 mod block_details;
@@ -30,6 +30,8 @@ mod counters;
 mod dials;
 mod discovery;
 mod event;
+mod feed;
+mod gossip;
 mod io;
 pub mod limits;
 mod miner;
@@ -38,7 +40,6 @@ mod payments;
 mod peer_data;
 mod peers;
 mod protocols;
-mod pushers;
 mod read_retries;
 mod readings;
 mod realm;
@@ -65,6 +66,7 @@ pub use discovery::kademlia::LookedUp;
 pub(crate) use discovery::kademlia::VerifiedRecords;
 pub use event::{DoubleSpendStage, Event, PeerDownloads, StoredBlock, SyncPhase};
 pub use io::{Admission, CloseReason, Command, DoubleSpend, EventFilter, EventSink, Input, NodeEvent, Output};
+pub(crate) use outbox::is_reported;
 pub use outbox::{Chunk, Outbox, OutboxFull, OutboxStats, Pacer, shortened};
 pub use peers::reputation::decayed;
 pub use protocols::{

@@ -5,8 +5,9 @@
 //! The handler of a timer checks whether its condition still holds. Timers for answers that usually arrive in time are
 //! [cancelled](Timers::cancel), because a needless call would cost more.
 
+use super::feed::Feed;
 use super::{ConnectionId, Counters, Time};
-use crate::chain::{BlockId, NodeId, TxId};
+use crate::chain::{BlockId, NodeId};
 use std::collections::BTreeSet;
 use std::net::IpAddr;
 use std::time::Duration;
@@ -30,12 +31,12 @@ pub(super) enum Timer {
     Downloads,
     /// Some requested parts of a state may be late.
     StateParts,
-    /// Deadline of a requested transaction.
-    Transaction(TxId),
-    /// Sends queued announcements of transactions.
+    /// Checks on the announced items that are missing.
+    Fetch(Feed),
+    /// Sends the collected transactions.
     Announce,
-    /// Announces transactions to peers that did not get them in full.
-    AnnounceLate,
+    /// Announces items to the peers that did not get them in full.
+    AnnounceLate(Feed),
     /// An address may be due for a dial.
     Dial,
     /// Requests addresses from peers.
@@ -70,10 +71,6 @@ pub(super) enum Timer {
     Protocol(usize, u64),
     /// The receipt with this number should have arrived.
     Receipt(u64),
-    /// Sends queued announcements of published messages.
-    AnnouncePublished,
-    /// Checks on the published messages that are missing.
-    FetchPublished,
     /// Stores unconfirmed blocks again.
     StoreRetry,
     /// Reports counters by itself.
@@ -96,8 +93,8 @@ pub(super) enum Timer {
     OwnMessages,
     /// This peer should have pinged the node again.
     ExpectedPing(ConnectionId),
-    /// A peer may be due for a poll of its mempool.
-    Poll,
+    /// A poll of a mempool or a repeated announcement may be due.
+    Repair,
     /// Announces how far the node has caught up.
     Share,
     /// Stores the blocks that a catch-up has collected.

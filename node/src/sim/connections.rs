@@ -7,7 +7,9 @@ use super::link::{Lane, Lanes, Payload, Sent, SimLink};
 use super::queue::SimEvent;
 use super::world::LOOPBACK;
 use crate::capture::{Frame, Way};
-use crate::proto::{ConnectionId, DialError, Direction, DisconnectReason, Event, Input, OutboxFull, Pacer, Priority, Time};
+use crate::proto::{
+    ConnectionId, DialError, Direction, DisconnectReason, Event, Input, OutboxFull, Pacer, Priority, Time, is_reported,
+};
 use crate::util::derived_seed;
 use crate::wire::encoded_len;
 use std::time::Duration;
@@ -69,7 +71,9 @@ impl Host {
         }
 
         let mut on_dropped = |dropped| {
-            if let (Some(node), Payload::Message { message, .. }) = (&mut self.node, dropped) {
+            if let (Some(node), Payload::Message { message, priority, .. }) = (&mut self.node, dropped)
+                && is_reported(&message, priority)
+            {
                 node.on_dropped(cx.now, id, &message);
             }
         };

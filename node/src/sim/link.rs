@@ -187,8 +187,7 @@ impl SimLink {
         self.outbox.as_ref().is_some_and(|outbox| outbox.is_backed_up())
     }
 
-    /// Queues a message. After the end of the connection it is discarded. `on_dropped` gets the messages of low priority that the
-    /// outbox drops.
+    /// Queues a message. After the end of the connection it is discarded. `on_dropped` gets the messages that the outbox drops.
     pub(super) fn push(
         &mut self,
         payload: Payload,

@@ -158,7 +158,7 @@ impl<M: Clone> Outbox<M> {
         self.push_and_report(message, bytes, priority, now, &mut |_| {})
     }
 
-    /// Queues a message like [`Outbox::push`], and passes each dropped message of low priority to `on_dropped`, which may be the new one.
+    /// Queues a message like [`Outbox::push`], and passes each dropped message to `on_dropped`, which may be the new one.
     pub(crate) fn push_and_report(
         &mut self,
         message: M,
@@ -179,7 +179,7 @@ impl<M: Clone> Outbox<M> {
             match (0..CLASSES).rev().find(|class| self.queues[*class].len() > self.started(*class)) {
                 Some(lowest) if lowest >= class.max(FIRST_DROPPABLE) => self.drop_oldest(lowest, on_dropped),
                 _ if class >= FIRST_DROPPABLE => {
-                    self.count_dropped(message, class, on_dropped);
+                    self.count_dropped(message, on_dropped);
                     return Ok(());
                 }
                 _ => return Err(OutboxFull),
@@ -312,15 +312,13 @@ impl<M: Clone> Outbox<M> {
     /// Drops the oldest message of a class of which nothing was sent yet.
     fn drop_oldest(&mut self, class: usize, on_dropped: &mut dyn FnMut(M)) {
         if let Some(message) = self.remove(class, self.started(class)) {
-            self.count_dropped(message, class, on_dropped);
+            self.count_dropped(message, on_dropped);
         }
     }
 
-    fn count_dropped(&mut self, message: M, class: usize, on_dropped: &mut dyn FnMut(M)) {
+    fn count_dropped(&mut self, message: M, on_dropped: &mut dyn FnMut(M)) {
         self.dropped += 1;
-        if class == Priority::Low as usize {
-            on_dropped(message);
-        }
+        on_dropped(message);
     }
 
     fn remove(&mut self, class: usize, index: usize) -> Option<M> {
@@ -339,6 +337,12 @@ pub fn shortened(message: &Message) -> Option<Message> {
         Message::CompactBlock { answer: false, header, .. } => Some(Message::Headers { answer: false, headers: vec![*header] }),
         _ => None,
     }
+}
+
+/// Whether a driver [reports](super::NodeBehavior::on_dropped) the message if an outbox drops it. Whoever waits for any other message
+/// asks again after a timeout, so blocks don't have to be kept for a report.
+pub(crate) fn is_reported(message: &Message, priority: Priority) -> bool {
+    priority == Priority::Low || matches!(message, Message::GetPublished { .. })
 }
 
 /// The size that a message counts with.

@@ -12,11 +12,11 @@ pub(crate) use refused_chain::RefusedChain;
 pub(crate) use window::Sample;
 
 use super::limits::{
-    ANSWER_TIMEOUT, BODIES_PER_PEER, EXPECTED_BODY, GOSSIP_ADDRESSES, GOSSIP_KNOWN, KNOWN_BLOCKS_PER_PEER, OFFERED_TRANSACTIONS,
-    REQUESTED_BYTES, REQUESTED_TIME, SLOWEST_CONNECTION, THROUGHPUT_MEMORY, UNMEASURED_BYTES,
+    ANSWER_TIMEOUT, BODIES_PER_PEER, EXPECTED_BODY, GOSSIP_ADDRESSES, GOSSIP_KNOWN, KNOWN_BLOCKS_PER_PEER, REQUESTED_BYTES,
+    REQUESTED_TIME, SLOWEST_CONNECTION, THROUGHPUT_MEMORY, UNMEASURED_BYTES,
 };
 use super::{Time, config};
-use crate::chain::{BlockId, NodeId, TxId};
+use crate::chain::{BlockId, NodeId};
 use crate::small_map::SmallMap;
 use crate::small_set::SmallSet;
 use crate::util::{Rate, TokenBucket, id_suffix};
@@ -27,7 +27,7 @@ use std::time::Duration;
 use uploads::Uploads;
 use window::Window;
 
-/// What `pushers` knows about a peer, for one kind of item.
+/// What `gossip::pushers` knows about a peer, for one kind of item.
 #[derive(Default)]
 pub(crate) struct PushLink {
     /// Whether the peer gets only the ids of the items that this node passes on. All other fields are about the other direction.
@@ -53,22 +53,14 @@ pub(crate) enum Asked {
 /// What relay knows about a peer.
 #[derive(Default)]
 pub(crate) struct PeerRelay {
-    /// Transactions to be sent to the peer.
-    pub(crate) transactions: Vec<TxId>,
-    /// Transactions to be announced to the peer.
-    pub(crate) announcements: Vec<TxId>,
     /// Who pushes transactions.
     pub(crate) push: PushLink,
     /// The peer is catching up. Until it reports this height, it gets no transactions, and only the headers of new blocks.
     pub(crate) held_until_height: u64,
-    /// Number of transactions requested from the peer.
-    pub(crate) requested: usize,
     pub(crate) uploads: Uploads,
     /// The tip that this node has last announced to the peer while catching up, and when.
     pub(crate) shared_height: u64,
     pub(crate) shared_at: Time,
-    /// Announced transactions that wait for a request, the oldest first.
-    pub(crate) offered: VecDeque<TxId>,
     /// After how many more blocks the peer is polled out of turn.
     pub(crate) owed_polls: u8,
     /// When it was last polled.
@@ -78,14 +70,6 @@ pub(crate) struct PeerRelay {
 }
 
 impl PeerRelay {
-    pub(crate) fn offer(&mut self, id: TxId) {
-        if self.offered.len() < OFFERED_TRANSACTIONS {
-            self.offered.push_back(id);
-        } else {
-            self.note_missed();
-        }
-    }
-
     /// The peer has offered a transaction that this node hasn't taken.
     pub(crate) fn note_missed(&mut self) {
         self.owed_polls = self.owed_polls.max(1);

@@ -10,6 +10,7 @@
 //! | `slots`, `eviction` | inbound slots; which peer is evicted when all are taken |
 //! | `ping` | round-trip times, clocks, dead connections, unanswered requests |
 //! | `probes` | whether pushed items queue up on a link |
+//! | `repairs` | the budget of bytes that all repairs share |
 //! | `tips` | the heights that peers report, for display |
 //! | `health` | how well a peer serves, in percent |
 //! | `kinds` | the messages on a connection by kind, for display |
@@ -25,6 +26,7 @@ mod kinds;
 mod peer;
 mod ping;
 mod probes;
+mod repairs;
 pub(crate) mod reputation;
 mod shortage;
 mod slots;
@@ -43,6 +45,7 @@ use crate::util::LogThrottle;
 use crate::wire::{GoodbyeReason, Message, Priority, encoded_len};
 use bans::Bans;
 use ping::PingTimers;
+use repairs::RepairDebt;
 use reputation::Reputations;
 use shortage::Shortage;
 use slots::Slots;
@@ -59,6 +62,7 @@ pub(super) struct Peers {
     bans: Bans,
     slots: Slots,
     shortage: Shortage,
+    repair_debt: RepairDebt,
     clock_warnings: LogThrottle,
     /// Connections closed since [`Peers::take_closed`].
     closed: Vec<ConnectionId>,
@@ -80,6 +84,7 @@ impl Peers {
             bans: Bans::default(),
             slots: Slots::new(seed),
             shortage: Shortage::default(),
+            repair_debt: RepairDebt::default(),
             clock_warnings: LogThrottle::default(),
             closed: Vec::new(),
             ping_timers: PingTimers::default(),

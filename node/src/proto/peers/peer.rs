@@ -4,11 +4,13 @@ use super::health::Health;
 use super::kinds::Kinds;
 use super::ping::PingState;
 use super::probes::Probes;
+use super::repairs::RepairDebt;
 use super::tips::ReportedTip;
 use crate::chain::NodeId;
 use crate::proto::context::Context;
 use crate::proto::limits::{
-    ANSWER_TIMEOUT, FIND_NODE_BURST, FIND_NODE_PAUSE, PING_BURST, PING_RATE, SERVED_BURST, SERVED_RATE, UNKNOWN_MESSAGES,
+    ANSWER_TIMEOUT, FIND_NODE_BURST, FIND_NODE_PAUSE, PING_BURST, PING_RATE, PUBLISH_BURST, PUBLISH_RATE, SERVED_BURST,
+    SERVED_RATE, UNKNOWN_MESSAGES, publish_cost,
 };
 use crate::proto::peer_data::{PeerDiscovery, PeerRelay, PeerSync, PushLink};
 use crate::proto::scope::Range;
@@ -68,7 +70,7 @@ pub(crate) struct Times {
     /// When anything arrived.
     pub(crate) received: Time,
     /// When a chunk of a long message arrived.
-    pub(super) chunk: Option<Time>,
+    pub(crate) chunk: Option<Time>,
     /// When a request was answered in time.
     pub(super) answered: Option<Time>,
     /// When the connection was useful to either side; at first, when it was made.
@@ -101,10 +103,13 @@ struct Budgets {
     pings: TokenBucket,
     find_node: TokenBucket,
     served_bytes: TokenBucket,
+    /// New published messages, whether they were requested or not.
+    published: TokenBucket,
 }
 
 const PINGS: Rate = Rate { burst: PING_BURST, count: PING_RATE, per: Duration::from_secs(1) };
 const FIND_NODE: Rate = Rate { burst: FIND_NODE_BURST, count: 1, per: FIND_NODE_PAUSE };
+const PUBLISHED: Rate = Rate { burst: PUBLISH_BURST, count: PUBLISH_RATE, per: Duration::from_secs(1) };
 const SERVED: Rate = Rate { burst: SERVED_BURST, count: SERVED_RATE, per: Duration::from_secs(1) };
 
 /// One connection and the node at its other end.
@@ -134,6 +139,7 @@ pub(crate) struct Peer {
     pub(super) tip: Option<ReportedTip>,
     pub(crate) health: Health,
     budgets: Budgets,
+    pub(super) repair_debt: RepairDebt,
     /// Whether the peer ever sent `FindNode`.
     pub(super) sent_find_node: bool,
     pub(crate) sync: PeerSync,
@@ -165,6 +171,7 @@ impl Peer {
             tip: None,
             health: Health::default(),
             budgets: Budgets::default(),
+            repair_debt: RepairDebt::default(),
             sent_find_node: false,
             sync: PeerSync::default(),
             relay: PeerRelay::default(),
@@ -399,6 +406,18 @@ impl Peer {
     pub(crate) fn may_ping(&mut self, now: Time) -> bool {
         let rate = self.adapt(&PINGS);
         self.budgets.pings.take(1, &rate, now)
+    }
+
+    /// Counts a new published message with this many bytes of data; whether it is accepted.
+    pub(crate) fn may_publish(&mut self, bytes: usize, now: Time) -> bool {
+        let rate = self.adapt(&PUBLISHED);
+        self.budgets.published.take(publish_cost(bytes), &rate, now)
+    }
+
+    /// What the peer's new published messages may [cost](publish_cost) at the moment.
+    pub(crate) fn publish_allowance(&self, now: Time) -> u64 {
+        let rate = self.adapt(&PUBLISHED);
+        rate.burst - self.budgets.published.used(&rate, now)
     }
 
     /// Counts a `FindNode`; whether it is answered.

@@ -1,12 +1,11 @@
 //! Custom protocols: state machines of users. They run over sockets and in the simulation.
 //!
-//! A protocol sends messages to one peer, or publishes them to all nodes. `publish` relays those, `fetches` requests the missing
-//! ones, and `receipts` repeats a message to a peer until it is confirmed. `chain` shows the chain to protocols, `situation`
+//! A protocol sends messages to one peer, or publishes them to all nodes. `publish` relays those, and
+//! `receipts` repeats a message to a peer until it is confirmed. `chain` shows the chain to protocols, `situation`
 //! their cluster and parameters, `stable` keeps their data through restarts, `observation` has what they tell observers, `rumors`
 //! lets observers follow what they spread by themselves, and `trace` reports their messages to those observers.
 
 mod chain;
-mod fetches;
 mod observation;
 mod publish;
 mod receipts;
@@ -24,11 +23,12 @@ pub use stable::StorageError;
 pub use trace::{MessageCause, MessageContent, MessageLoss, MessageStep};
 
 use super::context::Context;
+use super::gossip::Gossip;
 use super::limits::{HELD_MESSAGES, OWN_MESSAGE_DELAY};
 use super::peers::Peers;
 use super::timers::Timer;
 use super::{BehaviorWrapper, Command, ConnectionId, Event, HostPeer, Output, ProtocolValue, Refusal, State, Time};
-use crate::chain::{BlockId, Hash256, Ledger, NodeId, PaymentStatus, Transfer, TxId};
+use crate::chain::{BlockId, Ledger, NodeId, PaymentStatus, Transfer, TxId};
 use crate::util::RecentIds;
 use crate::wire::limits::MAX_TEXT;
 use crate::wire::{Message, MessageKind};
@@ -185,7 +185,7 @@ impl ProtocolContext<'_> {
 
     /// The connected peers that support custom protocols.
     pub fn peers(&self) -> Vec<NodeId> {
-        self.relay.neighbors().map(|(_, id)| id).collect()
+        self.relay.neighbors(self.peers).map(|(_, id)| id).collect()
     }
 
     /// Whether the user gave the address of a peer, so that this node dialed it there. Others may have found this node themselves.
@@ -211,7 +211,8 @@ impl ProtocolContext<'_> {
     /// Sends a message to a peer, or to this node itself. `kind` names it on the dashboard. Returns false if the peer is not connected,
     /// or if the data is longer than [`MAX_DATA`](crate::wire::limits::MAX_DATA).
     ///
-    /// While the connection lasts, these messages arrive once and in order. A bad link delays them.
+    /// While the connection lasts, these messages arrive once and in order. A bad link delays them. If it is so slow that its
+    /// [`Outbox`](super::Outbox) overflows, the oldest are lost; [`Self::deliver`] notices that.
     pub fn send(&mut self, to: NodeId, kind: &str, data: impl Into<Bytes>) -> bool {
         self.send_with(to, kind, data.into(), false)
     }
@@ -234,7 +235,7 @@ impl ProtocolContext<'_> {
             return true;
         }
         let traced = self.trace_sent(to, kind, &data);
-        let Some(connection) = self.relay.connection(&to) else {
+        let Some(connection) = self.relay.connection(self.peers, &to) else {
             traced.into_iter().for_each(|number| self.cx.event(MessageStep::Lost { number, reason: MessageLoss::NoPeer }.into()));
             return false;
         };
@@ -354,7 +355,7 @@ impl Protocols {
         connection: ConnectionId,
         id: NodeId,
     ) {
-        self.relay.add_neighbor(cx, peers, connection, id);
+        self.relay.add_neighbor(cx, peers, connection);
         self.call(cx, peers, ledger, |_, _| true, |protocol, cx| protocol.on_peer_connected(cx, id));
     }
 
@@ -414,22 +415,24 @@ impl Protocols {
         }
     }
 
-    pub(super) fn on_announce_timer(&mut self, cx: &mut Context, peers: &mut Peers) {
-        self.relay.on_announce_timer(cx, peers);
+    /// The gossip of published messages.
+    pub(super) fn gossip(&self) -> &Gossip {
+        &self.relay.gossip
     }
 
-    pub(super) fn on_fetch_timer(&mut self, cx: &mut Context, peers: &mut Peers) {
-        self.relay.fetches.on_timer(cx, peers);
+    pub(super) fn gossip_mut(&mut self) -> &mut Gossip {
+        &mut self.relay.gossip
     }
 
-    pub(super) fn on_not_found(&mut self, cx: &mut Context, peers: &mut Peers, connection: ConnectionId, ids: &[Hash256]) {
-        self.relay.fetches.on_not_found(cx, peers, connection, ids);
+    /// An outbox has dropped a message.
+    pub(super) fn on_dropped(&mut self, cx: &mut Context, peers: &mut Peers, to: ConnectionId, message: &Message) {
+        self.relay.on_dropped(cx, peers, to, message);
     }
 
     /// Sends a message to a peer at the request of a user. `names` are those of the protocol and the message.
     pub(super) fn send(&self, cx: &mut Context, peers: &mut Peers, to: NodeId, names: (String, String), data: Bytes) {
         let (protocol, kind) = names;
-        match self.relay.connection(&to) {
+        match self.relay.connection(peers, &to) {
             Some(_) if !publish::fits(&kind, &data) => cx.warn("a message is too long to be sent".to_owned()),
             Some(connection) => peers.send(cx, connection, Message::Custom { receipt: 0, protocol, kind, data }),
             None => cx.warn(format!("a message to {} was not sent: it is not connected", to.short())),

@@ -1,26 +1,23 @@
 //! Relays published messages.
 //!
-//! A small message is pushed over the few links that `pushers` chooses, and announced over the others a little later. A large
-//! one is only announced, but at once, so that each node downloads a single copy. `fetches` requests what was announced.
+//! A small message spreads as `gossip` describes. A large one is only announced, but at once, so that each node downloads a single copy.
 
-use super::fetches::Fetches;
 use crate::chain::{Hash256, NodeId};
 use crate::proto::context::Context;
-use crate::proto::limits::{LATE_ANNOUNCEMENT, PROTOCOL_BURST, PROTOCOL_RATE, PUBLICATIONS, PUBLISH_ANNOUNCE, PUSHED_DATA};
+use crate::proto::feed::Feed;
+use crate::proto::gossip::{Arrival, Audience, Gossip, Route};
+use crate::proto::limits::{PROTOCOL_BURST, PROTOCOL_RATE, PUBLICATIONS, PUSHED_DATA};
 use crate::proto::peer_data::Asked;
 use crate::proto::peers::{Peer, Peers};
-use crate::proto::pushers::{Audience, Feed, Pushers, Route};
-use crate::proto::timers::Timer;
 use crate::proto::{ConnectionId, DropReason, Event, Misbehavior, Time, rumor};
 use crate::small_map::SmallMap;
 use crate::small_set::SmallSet;
-use crate::util::{Rate, RecentIds, RecentMap, TokenBucket};
-use crate::wire::limits::{MAX_DATA, MAX_IDS, MAX_TEXT};
+use crate::util::{Rate, RecentMap, TokenBucket};
+use crate::wire::limits::{MAX_DATA, MAX_TEXT};
 use crate::wire::{Capabilities, Message, encoded_len};
 use bytes::Bytes;
 use rand::{Rng, RngExt};
 use sha2::{Digest, Sha256};
-use std::collections::VecDeque;
 use std::time::Duration;
 
 const MESSAGES: Rate = Rate { burst: PROTOCOL_BURST, count: PROTOCOL_RATE, per: Duration::from_secs(1) };
@@ -28,40 +25,19 @@ const MESSAGES: Rate = Rate { burst: PROTOCOL_BURST, count: PROTOCOL_RATE, per: 
 /// Until a node has relayed this many messages, [`Relay::mesh`](crate::proto::Relay) limits even who gets its own ones in full.
 const INITIAL_MESSAGES: usize = 8;
 
-/// A peer that supports custom protocols.
-struct Neighbor {
-    id: NodeId,
-    /// Messages that it may still send.
-    messages: TokenBucket,
-}
-
-/// A message that neighbors can request.
-struct Kept {
-    message: Message,
-    /// The neighbors that are still to get its late announcement.
-    untold: Vec<ConnectionId>,
-}
-
 pub(super) struct PublishRelay {
-    neighbors: SmallMap<ConnectionId, Neighbor>,
-    seen: RecentIds,
-    recent: RecentMap<Hash256, Kept>,
-    /// Messages that are announced late, and since when. [`Timer::AnnouncePublished`] is set while there are any.
-    late: VecDeque<(Time, Hash256)>,
-    pushers: Pushers,
-    pub(super) fetches: Fetches,
+    /// The peers that support custom protocols, each with the messages that it may still send.
+    neighbors: SmallMap<ConnectionId, TokenBucket>,
+    /// The messages that neighbors can request.
+    recent: RecentMap<Hash256, Message>,
+    pub(super) gossip: Gossip,
 }
 
 impl Default for PublishRelay {
     fn default() -> Self {
-        Self {
-            neighbors: SmallMap::new(),
-            seen: RecentIds::default(),
-            recent: RecentMap::new(PUBLICATIONS),
-            late: VecDeque::new(),
-            pushers: Pushers::new(Feed::Published),
-            fetches: Fetches::default(),
-        }
+        // A message that was forgotten could be delivered twice, so only newer ones push it out of the inventory.
+        let gossip = Gossip::new(Feed::Published, Duration::MAX, Time(0));
+        Self { neighbors: SmallMap::new(), recent: RecentMap::new(PUBLICATIONS), gossip }
     }
 }
 
@@ -87,17 +63,17 @@ pub(crate) fn publication_id(origin: &NodeId, nonce: u64, texts: [&str; 2], data
 }
 
 impl PublishRelay {
-    pub(super) fn neighbors(&self) -> impl Iterator<Item = (ConnectionId, NodeId)> {
-        self.neighbors.iter().map(|(connection, neighbor)| (*connection, neighbor.id))
+    pub(super) fn neighbors(&self, peers: &Peers) -> impl Iterator<Item = (ConnectionId, NodeId)> {
+        self.neighbors.keys().filter_map(|connection| Some((*connection, peers.get(connection)?.id)))
     }
 
     /// The connection with a peer.
-    pub(super) fn connection(&self, peer: &NodeId) -> Option<ConnectionId> {
-        self.neighbors().find(|(_, id)| id == peer).map(|(connection, _)| connection)
+    pub(super) fn connection(&self, peers: &Peers, peer: &NodeId) -> Option<ConnectionId> {
+        self.neighbors(peers).find(|(_, id)| id == peer).map(|(connection, _)| connection)
     }
 
     /// Adds a peer. Of more than [`Relay::mesh`](crate::proto::Relay) peers, a random choice gets messages in full.
-    pub(super) fn add_neighbor(&mut self, cx: &mut Context, peers: &mut Peers, connection: ConnectionId, id: NodeId) {
+    pub(super) fn add_neighbor(&mut self, cx: &mut Context, peers: &mut Peers, connection: ConnectionId) {
         let mut in_full: Vec<_> = self.neighbors.keys().copied().collect();
         in_full.retain(|other| peers.get(other).is_some_and(|peer| !peer.published.announce_only));
 
@@ -110,25 +86,25 @@ impl PublishRelay {
             }
             stop_pushing(peers, left_out);
         }
-        self.neighbors.insert(connection, Neighbor { id, messages: TokenBucket::default() });
+        self.neighbors.insert(connection, TokenBucket::default());
     }
 
     pub(super) fn remove_neighbor(&mut self, cx: &mut Context, peers: &mut Peers, connection: ConnectionId) -> Option<NodeId> {
-        let neighbor = self.neighbors.remove(&connection)?;
-        self.fetches.on_closed(connection);
-        self.pushers.invite_best(cx, peers);
-        Some(neighbor.id)
+        self.neighbors.remove(&connection)?;
+        self.gossip.on_closed(cx, peers, connection);
+        peers.get(&connection).map(|peer| peer.id)
     }
 
     /// Returns the sender of a message, or `None` if the message is not to be handled: the sender does not support custom
     /// protocols, or sends too much.
     pub(super) fn check_rate(&mut self, cx: &mut Context, peers: &mut Peers, connection: ConnectionId) -> Option<NodeId> {
-        let (neighbor, peer) = (self.neighbors.get_mut(&connection)?, peers.get(&connection)?);
-        if neighbor.messages.take(1, &peer.adapt(&MESSAGES), cx.now) {
-            return Some(neighbor.id);
+        let budget = self.neighbors.get_mut(&connection)?;
+        let peer = peers.get(&connection)?;
+        if budget.take(1, &peer.adapt(&MESSAGES), cx.now) {
+            return Some(peer.id);
         }
         // One penalty for each burst.
-        neighbor.messages = TokenBucket::default();
+        *budget = TokenBucket::default();
         cx.metrics.count_drop(DropReason::RateLimited);
         peers.penalize(cx, connection, Misbehavior::Spam);
         None
@@ -145,65 +121,44 @@ impl PublishRelay {
     ) {
         let origin = cx.id;
         let id = publication_id(&origin, nonce, [&topic, &kind], &data);
-        self.relay(cx, peers, id, Message::Publish { origin, nonce, topic, kind, data }, None, &[]);
+        self.relay(cx, peers, id, Message::Publish { origin, nonce, topic, kind, data }, None);
     }
 
     /// Handles a published message. Returns whether it is new and was accepted.
     pub(super) fn on_published(&mut self, cx: &mut Context, peers: &mut Peers, from: ConnectionId, message: &Message) -> bool {
         let Message::Publish { origin, nonce, topic, kind, data } = message else { return false };
-        let Some(peer) = peers.get_mut(&from) else { return false };
         let id = publication_id(origin, *nonce, [topic, kind], data);
-        let is_its_own = peer.id == *origin;
-
-        let was_requested = self.fetches.on_message(from, id, data.len(), cx.now);
-        if was_requested && is_older(peer) {
-            peer.published.asked = Asked::ToPush;
-        }
+        let was_requested = self.gossip.fetcher.on_item(peers, from, &id, data.len(), cx.now);
+        let Some(peer) = peers.get_mut(&from) else { return false };
+        let arrival = Arrival::new(was_requested, peer.id == *origin);
 
         let mut is_accepted = false;
-        if self.seen.contains(&id.0) {
+        if let Some(mut holders) = self.gossip.inventory.holders(&id) {
+            holders.add(from);
             cx.report_dropped(id, from, DropReason::Duplicate);
-            self.note_holder(from, &id);
             if is_small(message) {
-                self.pushers.on_duplicate(cx, peers, from);
+                self.gossip.pushers.on_duplicate(cx, peers, from);
             } else if is_older(peer) {
-                self.pushers.decline(cx, peers, from);
+                self.gossip.pushers.decline(cx, peers, from);
             }
-        } else if let Some(holders) = self.fetches.admit(cx, peers, from, id, data.len()) {
+        } else if peer.may_publish(data.len(), cx.now) {
             is_accepted = true;
-            self.relay(cx, peers, id, message.clone(), Some(from), &holders);
+            self.relay(cx, peers, id, message.clone(), Some(from));
             if is_small(message) {
-                self.pushers.on_first(cx, peers, from, is_its_own);
-                if was_requested {
-                    self.pushers.on_fetched(cx, peers, from);
-                }
+                self.gossip.pushers.on_first(cx, peers, from, arrival);
             }
         } else {
             cx.report_dropped(id, from, DropReason::RateLimited);
+            self.gossip.fetcher.postpone(cx, peers, from, id, data.len());
         }
 
-        self.fetches.request(cx, peers, from);
+        self.gossip.fetcher.request(cx, peers, from);
         is_accepted
     }
 
-    /// A neighbor has a message, and so needs no announcement.
-    fn note_holder(&mut self, holder: ConnectionId, id: &Hash256) {
-        if let Some(kept) = self.recent.get_mut(id) {
-            kept.untold.retain(|connection| *connection != holder);
-        }
-    }
-
-    /// Sends or announces a new message to all neighbors but its sender and its other `holders`.
-    fn relay(
-        &mut self,
-        cx: &mut Context,
-        peers: &mut Peers,
-        id: Hash256,
-        message: Message,
-        from: Option<ConnectionId>,
-        holders: &[ConnectionId],
-    ) {
-        self.seen.insert(&id.0);
+    /// Sends or announces a new message to the neighbors that lack it.
+    fn relay(&mut self, cx: &mut Context, peers: &mut Peers, id: Hash256, message: Message, from: Option<ConnectionId>) {
+        self.gossip.note_arrival(&id, from, cx.now);
         if let Message::Publish { origin, topic, kind, data, .. } = &message {
             cx.event(Event::Published { id, topic: topic.clone(), kind: kind.clone(), bytes: data.len(), from });
             if let Some(text) = rumor::text_of(topic, kind, data) {
@@ -213,84 +168,46 @@ impl PublishRelay {
 
         let is_for_all = from.is_none() && is_small(&message) && self.recent.len() >= INITIAL_MESSAGES;
         let audience = if is_for_all { Audience::All } else { Audience::Willing };
-        let mut in_full = Vec::new();
-        let mut announced = Vec::new();
-        let mut untold = Vec::new();
-        for connection in self.neighbors.keys().filter(|other| Some(**other) != from && !holders.contains(other)) {
-            let Some(peer) = peers.get(connection) else { continue };
-            let route =
-                if is_small(&message) || is_older(peer) { Feed::Published.route(peer, audience, cx.now) } else { Route::Id };
-            match route {
-                Route::InFull => in_full.push(*connection),
-                Route::Id => announced.push(*connection),
-                Route::LateId => untold.push(*connection),
-            }
-        }
+        let now = cx.now;
+        let receivers = self.gossip.spread(cx, peers, &id, |peer| {
+            if is_small(&message) || is_older(peer) { Feed::Published.route(peer, audience, now) } else { Route::Id }
+        });
 
-        cx.report_relayed(id, &in_full);
-        peers.probe(cx, &in_full, encoded_len(&message));
-        peers.broadcast(cx, in_full, message.clone());
-
-        cx.report_relayed(id, &announced);
-        peers.probe(cx, &announced, 0);
-        peers.broadcast(cx, announced, Message::AnnouncePublished { ids: vec![id] });
-
-        if !untold.is_empty() {
-            self.announce_late(cx, peers, id);
-        }
-        self.recent.insert(id, Kept { message, untold });
-    }
-
-    fn announce_late(&mut self, cx: &mut Context, peers: &Peers, id: Hash256) {
-        if self.late.is_empty() {
-            cx.set_timer(late_time(cx, peers), Timer::AnnouncePublished);
-        }
-        self.late.push_back((cx.now, id));
-        if self.late.len() > PUBLICATIONS {
-            self.late.pop_front();
-        }
-    }
-
-    pub(super) fn on_announce_timer(&mut self, cx: &mut Context, peers: &mut Peers) {
-        let wait = late_time(cx, peers);
-        let due = self.late.partition_point(|(relayed, _)| cx.now.since(*relayed) >= wait / 2);
-
-        let mut lists = SmallMap::<ConnectionId, Vec<Hash256>>::new();
-        for (_, id) in self.late.drain(..due) {
-            let Some(kept) = self.recent.get_mut(&id) else { continue };
-            let mut untold = std::mem::take(&mut kept.untold);
-            untold.retain(|connection| self.neighbors.contains_key(connection));
-            cx.report_relayed(id, &untold);
-            for connection in untold {
-                lists.get_or_default(connection).push(id);
-            }
-        }
-        for (connection, list) in lists {
-            for ids in list.chunks(MAX_IDS) {
-                peers.send(cx, connection, Message::AnnouncePublished { ids: ids.to_vec() });
-            }
-        }
-
-        if !self.late.is_empty() {
-            cx.set_timer(wait, Timer::AnnouncePublished);
-        }
+        cx.report_relayed(id, &receivers.in_full);
+        peers.probe(cx, &receivers.in_full, encoded_len(&message));
+        peers.broadcast(cx, receivers.in_full, message.clone());
+        self.gossip.announce(cx, peers, &[id], &receivers.by_id);
+        self.recent.insert(id, message);
     }
 
     pub(super) fn on_announced(&mut self, cx: &mut Context, peers: &mut Peers, from: ConnectionId, ids: &[Hash256]) {
-        // Over a congested link, ids take the place of pushes. Surplus pushers have to go before it clears, or it would fill up again.
-        let is_pusher = peers.get(&from).is_some_and(|peer| peer.published.asked == Asked::ToPush);
-        if is_pusher && ids.iter().all(|id| self.seen.contains(&id.0)) {
-            self.pushers.on_duplicate(cx, peers, from);
-        }
-
+        let mut has_news = false;
         for id in ids {
-            if self.seen.contains(&id.0) {
-                self.note_holder(from, id);
+            if let Some(mut holders) = self.gossip.inventory.holders(id) {
+                holders.add(from);
             } else {
-                self.fetches.offer(from, *id);
+                has_news = true;
+                self.gossip.fetcher.offer(peers, from, *id, cx.now);
             }
         }
-        self.fetches.request(cx, peers, from);
+        self.gossip.fetcher.request(cx, peers, from);
+
+        // Over a congested link, ids take the place of pushes. Surplus pushers have to go before it clears, or it would fill up again.
+        if !has_news && peers.get(&from).is_some_and(|peer| peer.published.asked == Asked::ToPush) {
+            self.gossip.pushers.on_duplicate(cx, peers, from);
+        }
+    }
+
+    /// An outbox has dropped a message. The published messages in it are announced or requested again.
+    pub(super) fn on_dropped(&mut self, cx: &mut Context, peers: &mut Peers, to: ConnectionId, message: &Message) {
+        let mut ids = match message {
+            Message::Publish { origin, nonce, topic, kind, data } => vec![publication_id(origin, *nonce, [topic, kind], data)],
+            Message::AnnouncePublished { ids } => ids.clone(),
+            Message::GetPublished { ids } => return self.gossip.on_dropped_request(cx, peers, to, ids),
+            _ => return,
+        };
+        ids.retain(|id| self.recent.get(id).is_some());
+        self.gossip.repeat(to, &ids);
     }
 
     /// Sends each message once, however often it is requested. A request for nothing invites this node to push.
@@ -301,12 +218,12 @@ impl PublishRelay {
         let mut gone = Vec::new();
         for id in ids.iter().filter(|id| requested.insert(*id)) {
             match self.recent.get(id) {
-                Some(kept) => found.push(&kept.message),
+                Some(message) => found.push(message),
                 None => gone.push(*id),
             }
         }
 
-        if ids.is_empty() || is_older(peer) {
+        if ids.is_empty() || Feed::Published.invites_by_request(peer) {
             peer.published.announce_only = false;
         }
         if !gone.is_empty() && !is_older(peer) {
@@ -329,12 +246,7 @@ fn is_small(message: &Message) -> bool {
     matches!(message, Message::Publish { data, .. } if data.len() <= PUSHED_DATA)
 }
 
-/// An older peer takes seconds to fetch a message, and so needs even large ones pushed. To it, every request is an invitation.
+/// An older peer takes seconds to fetch a message, and so needs even large ones pushed.
 fn is_older(peer: &Peer) -> bool {
     !peer.capabilities.has(Capabilities::PROMPT_FETCHES)
-}
-
-/// The interval of late announcements: two typical round trips. Each waits for at least half of it, so that it rarely beats a push.
-fn late_time(cx: &Context, peers: &Peers) -> Duration {
-    (peers.typical_round_trip() * 2).clamp(PUBLISH_ANNOUNCE, LATE_ANNOUNCEMENT).max(cx.config.push_delay())
 }

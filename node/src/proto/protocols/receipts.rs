@@ -124,7 +124,7 @@ impl Receipts {
         }
 
         pending.tries += 1;
-        if let Some(connection) = relay.connection(&pending.to) {
+        if let Some(connection) = relay.connection(peers, &pending.to) {
             pending.sent += 1;
             peers.send(cx, connection, pending.message.clone());
         }

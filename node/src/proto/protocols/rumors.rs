@@ -18,7 +18,7 @@ impl ProtocolContext<'_> {
     pub fn heard(&mut self, rumor: &str, from: Option<NodeId>) -> bool {
         let connection = match from {
             Some(peer) if peer != self.cx.id => {
-                let Some(connection) = self.relay.connection(&peer) else { return false };
+                let Some(connection) = self.relay.connection(self.peers, &peer) else { return false };
                 Some(connection)
             }
             _ => None,

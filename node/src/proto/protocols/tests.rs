@@ -1,6 +1,6 @@
 use super::*;
-use crate::chain::ChainSpec;
-use crate::proto::limits::{PROTOCOL_BURST, PUBLICATIONS, PUBLISH_BURST, UNCONFIRMED_MESSAGES};
+use crate::chain::{ChainSpec, Hash256};
+use crate::proto::limits::{OUTBOX_MESSAGES, PROTOCOL_BURST, PUBLICATIONS, PUBLISH_BURST, UNCONFIRMED_MESSAGES};
 use crate::proto::testing::Fixture;
 use crate::proto::{Config, Discovery, DropReason, Event, NodeEvent};
 use crate::sim::Simulation;
@@ -267,6 +267,22 @@ fn published_messages_lose_surplus_copies_and_survive_failures() {
 }
 
 #[test]
+fn messages_that_overflow_an_outbox_still_arrive() {
+    let (mut simulation, events) = simulation(2);
+    simulation.set_cut(0, 1, true);
+    for _ in 0..PUBLICATIONS {
+        simulation.command(0, Command::Publish { topic: "test".to_owned(), kind: "data".to_owned(), data: Vec::new() });
+    }
+    simulation.run_for(SECOND / 2);
+    simulation.set_cut(0, 1, false);
+    simulation.run_for(5 * SECOND);
+
+    const { assert!(PUBLICATIONS > OUTBOX_MESSAGES) };
+    let is_arrival = |event: &&NodeEvent| event.node == 1 && matches!(event.event, Event::Published { .. });
+    assert_eq!(events.lock().unwrap().iter().filter(is_arrival).count(), PUBLICATIONS);
+}
+
+#[test]
 fn flood_is_penalized_and_a_burst_is_not() {
     let mut fixture = Fixture::new(Config::default());
     let connection = fixture.add_peer(1, crate::proto::Direction::Inbound);
@@ -294,9 +310,9 @@ fn flood_is_penalized_and_a_burst_is_not() {
     // Announcements of messages that never arrive take a limited amount of memory.
     let ids: Vec<_> = (0..9_000_u64).map(|number| Hash256([number.to_le_bytes(); 4].concat().try_into().unwrap())).collect();
     protocols.on_message(&mut fixture.cx, &mut fixture.peers, &ledger, connection, &Message::AnnouncePublished { ids });
-    assert_eq!(protocols.relay.fetches.len(), PUBLICATIONS);
+    assert_eq!(protocols.gossip().fetcher.len(), PUBLICATIONS);
     protocols.on_closed(&mut fixture.cx, &mut fixture.peers, &ledger, connection);
-    assert_eq!(protocols.relay.fetches.len(), 0);
+    assert_eq!(protocols.gossip().fetcher.len(), 0);
     let kinds = fixture.take_sent(connection);
     assert!(kinds.iter().all(|message| message.kind() != MessageKind::GetPublished), "its rate limit is used up");
 }

@@ -1,7 +1,7 @@
 //! Relay: announces blocks and transactions to peers, and serves what they request.
 //!
 //! Both spread by gossip. A small new block is sent in full to a few peers, and the others get its header or a compact block (as in
-//! BIP 152). A transaction is pushed in full over a few links and announced by its id over the others, whose peers pull what they miss.
+//! BIP 152). A transaction is pushed in full over a few links and announced by its id over the others, as `gossip` describes.
 //!
 //! | File | Topic |
 //! |---|---|
@@ -12,41 +12,35 @@
 //! | `announcements` | sends new transactions or their ids in batches |
 //! | `polls` | asks peers for the transactions that gossip has missed |
 //! | `rejections` | when a rejected transaction is worth fetching again |
-//! | `inventory` | recently announced transactions, and the peers that have them |
 
 mod announcements;
 pub(crate) mod blocks;
-mod inventory;
 mod polls;
 mod rejections;
 mod sharing;
 mod transactions;
 mod uploads;
 
-use super::limits::{
-    MEMPOOL_ANSWER, OFFERED_TRANSACTIONS, QUEUED_REQUESTS, REJECTIONS, SEEN_IDS, TRANSACTIONS_CHECKING, TRANSACTIONS_IN_FLIGHT,
-};
-use super::peers::{Peers, Sender};
-use super::pushers::{Feed, Pushers};
+use super::feed::Feed;
+use super::gossip::Gossip;
+use super::limits::{MEMPOOL_ANSWER, QUEUED_REQUESTS, REJECTIONS, TRANSACTIONS_CHECKING};
+use super::peers::Peers;
 use super::{Config, ConnectionId, Time};
 use crate::chain::{Mempool, TxId};
 use crate::small_map::SmallMap;
 use crate::util::RecentIds;
 use crate::wire::limits::MAX_IDS;
-use announcements::Pace;
-use inventory::Inventory;
+use announcements::Batch;
 use polls::Polls;
 use rejections::Rejection;
 use std::collections::{BTreeMap, VecDeque};
-
-/// How often a transaction that one peer did not send is requested from others, at most, while that peer's requests are replaced.
-const REPEATED_REQUESTS: usize = 8;
+use transactions::Check;
 
 /// Relays blocks and transactions.
 pub(crate) struct Relay {
-    inventory: Inventory,
-    /// Transactions whose signatures are being checked, by request: the sender (`None` if submitted to this node) and their ids.
-    checks: BTreeMap<u64, (Option<Sender>, Vec<TxId>)>,
+    pub(super) gossip: Gossip,
+    /// Transactions whose signatures are being checked, by request.
+    checks: BTreeMap<u64, Check>,
     /// Number of transactions in `checks`.
     checking: usize,
     /// The oldest first.
@@ -58,11 +52,7 @@ pub(crate) struct Relay {
     is_sharing_due: bool,
     /// Which peers have accepted which blocks of this node: their ids combined.
     accepted: RecentIds,
-    /// Idle unless the mode is mixed.
-    pushers: Pushers,
-    pace: Pace,
-    /// Accepted transactions that are announced late, and since when.
-    late: VecDeque<(Time, TxId)>,
+    batch: Batch,
     /// The best transactions of the mempool, and until when they answer `GetMempool`.
     best: (Time, Vec<TxId>),
     /// Whether transactions were offered while the node was catching up.
@@ -72,7 +62,7 @@ pub(crate) struct Relay {
 impl Relay {
     pub(crate) fn new(config: &Config, now: Time) -> Self {
         Self {
-            inventory: Inventory::new(config.limits.seen_time, now),
+            gossip: Gossip::new(Feed::Transactions, config.limits.seen_time, now),
             checks: BTreeMap::new(),
             checking: 0,
             rejections: VecDeque::new(),
@@ -80,9 +70,7 @@ impl Relay {
             loads: SmallMap::new(),
             is_sharing_due: false,
             accepted: RecentIds::default(),
-            pushers: Pushers::new(Feed::Transactions),
-            pace: Pace::Idle { next_batch: Time(0) },
-            late: VecDeque::new(),
+            batch: Batch::default(),
             best: (Time(0), Vec::new()),
             missed_transactions: false,
         }
@@ -97,15 +85,9 @@ impl Relay {
     }
 
     /// Sizes against their limits: name, size, limit.
-    pub(crate) fn sizes(&self, peers: &Peers) -> [(&'static str, usize, usize); 7] {
+    pub(crate) fn sizes(&self, peers: &Peers) -> [(&'static str, usize, usize); 3] {
         let waiting = peers.values().map(|peer| peer.relay.uploads.waiting.len()).max().unwrap_or(0);
-        let offered = peers.values().map(|peer| peer.relay.offered.len()).max().unwrap_or(0);
-        let requests = TRANSACTIONS_IN_FLIGHT * REPEATED_REQUESTS * peers.iter().len().max(1);
         [
-            ("transactions in the inventory", self.inventory.len(), SEEN_IDS + requests),
-            ("transactions to be announced late", self.late.len(), SEEN_IDS),
-            ("requested transactions", self.inventory.all_requested().count(), requests),
-            ("transactions offered by one peer", offered, OFFERED_TRANSACTIONS),
             ("rejected transactions", self.rejections.len(), REJECTIONS),
             ("transactions being checked", self.checking, TRANSACTIONS_CHECKING),
             ("blocks requested by one peer", waiting, QUEUED_REQUESTS),

@@ -7,13 +7,13 @@
 //! |---|---|
 //! | One whose transactions the node knows it has missed | after the next block |
 //! | Any other | in its turn, which comes later after a long answer with nothing new |
+//!
+//! Both kinds wait for the budget for repairs, which pays for the known ids in their answers.
 
 use super::Relay;
 use crate::chain::{Mempool, TxId};
 use crate::proto::context::Context;
-use crate::proto::limits::{
-    ANSWER_TIMEOUT, LATE_ANNOUNCEMENT, MEMPOOL_ANSWER, POLL_INTERVAL, POLL_PAUSE_PER_ID, POLL_PINGS, POLL_REPEAT,
-};
+use crate::proto::limits::{ANSWER_TIMEOUT, MEMPOOL_ANSWER, POLL_INTERVAL, POLL_PAUSE_PER_ID, POLL_PINGS, POLL_REPEAT};
 use crate::proto::peers::{Peer, Peers};
 use crate::proto::timers::Timer;
 use crate::proto::{ConnectionId, Time};
@@ -44,12 +44,12 @@ impl Relay {
     /// Polls the peer that is due, if there is one.
     pub(crate) fn poll_due(&mut self, cx: &mut Context, peers: &mut Peers) {
         let polls = &self.polls;
-        if cx.now < polls.next_turn && polls.fresh_from.is_none() {
+        if cx.now < polls.next_turn && polls.fresh_from.is_none() || !peers.has_repair_budget(cx.now) {
             return;
         }
 
         let due = peers.ready().filter(|(_, peer)| polls.has_turn(peer, cx.now) || polls.is_owed(peer, cx.now));
-        let able = due.filter(|(_, peer)| can_poll(peer, cx.now));
+        let able = due.filter(|(connection, _)| self.can_poll(peers, **connection, cx.now));
         if let Some((&connection, _)) = able.min_by_key(|(_, peer)| last_listing(peer)) {
             self.poll(cx, peers, connection);
         }
@@ -73,20 +73,38 @@ impl Relay {
     pub(super) fn poll_after_block(&mut self, cx: &mut Context, peers: &Peers) {
         if self.polls.fresh_from.is_none_or(|from| from <= cx.now) && peers.values().any(|peer| peer.relay.owed_polls > 0) {
             self.polls.fresh_from = Some(cx.now + MEMPOOL_ANSWER);
-            cx.set_timer(MEMPOOL_ANSWER, Timer::Poll);
+            cx.set_timer(MEMPOOL_ANSWER, Timer::Repair);
         }
     }
 
+    /// Whether a peer answers polls, and its link has room for one.
+    fn can_poll(&self, peers: &Peers, connection: ConnectionId, now: Time) -> bool {
+        let answers = |peer: &Peer| peer.capabilities.has(Capabilities::RANGES) && peer.capabilities.has(Capabilities::RELAY);
+        peers.get(&connection).is_some_and(answers)
+            && peers.may_repair(connection, now)
+            && !self.gossip.fetcher.is_busy_with(connection)
+    }
+
     /// A peer that was polled has announced `ids`, of which the node lacks `unknown`.
-    pub(super) fn on_listing(&mut self, now: Time, peer: &mut Peer, mempool: &Mempool, ids: &[TxId], unknown: usize) {
+    pub(super) fn on_listing(
+        &mut self,
+        now: Time,
+        peers: &mut Peers,
+        mempool: &Mempool,
+        from: ConnectionId,
+        ids: &[TxId],
+        unknown: usize,
+    ) {
+        let wasted = ids.len() - unknown;
+        peers.charge_repair(from, wasted * size_of::<TxId>(), now);
+
         // Nothing marks the answer, and news can arrive before it. But that is short, while the answer resembles the node's own.
+        let Some(peer) = peers.get_mut(&from) else { return };
         if 2 * ids.len() >= mempool.best_len(MAX_IDS) {
             peer.relay.listing_until = now;
         }
-
-        let wasted = (ids.len() - unknown) as u32;
         if self.polls.last_turn == peer.relay.polled {
-            self.polls.next_turn = self.polls.next_turn.max(self.polls.last_turn + POLL_PAUSE_PER_ID * wasted);
+            self.polls.next_turn = self.polls.next_turn.max(self.polls.last_turn + POLL_PAUSE_PER_ID * wasted as u32);
         }
     }
 }
@@ -94,10 +112,4 @@ impl Relay {
 /// A peer also lists its mempool when it connects.
 fn last_listing(peer: &Peer) -> Time {
     peer.relay.polled.max(peer.times.ready.unwrap_or_default())
-}
-
-/// A link that is still busy is spared.
-fn can_poll(peer: &Peer, now: Time) -> bool {
-    let is_busy = peer.ping.is_overdue(now, LATE_ANNOUNCEMENT) || peer.relay.requested > 0 && !peer.relay.offered.is_empty();
-    peer.capabilities.has(Capabilities::RANGES) && peer.capabilities.has(Capabilities::RELAY) && !is_busy
 }

@@ -2,14 +2,14 @@
 //! have changed.
 
 use super::Relay;
-use crate::chain::{Account, AccountId, Mempool, PoolError, TxId};
+use crate::chain::{Account, AccountId, Hash256, Mempool, PoolError, TxId};
 use crate::proto::context::Context;
 use crate::proto::limits::REJECTIONS;
 use crate::proto::peers::Peers;
 use crate::proto::{ConnectionId, SubmitError};
 
 pub(super) struct Rejection {
-    id: TxId,
+    id: Hash256,
     from: Option<ConnectionId>,
     needs: Need,
 }
@@ -38,20 +38,20 @@ impl Relay {
             _ => return,
         };
 
-        self.rejections.push_back(Rejection { id, from, needs });
+        self.rejections.push_back(Rejection { id: Hash256(id.0), from, needs });
         if self.rejections.len() > REJECTIONS
             && let Some(oldest) = self.rejections.pop_front()
         {
-            self.inventory.forget_seen(&oldest.id);
+            self.gossip.inventory.forget(&oldest.id);
         }
     }
 
     /// The main chain has changed. Transactions that may be valid now can arrive again, and their senders are polled.
     pub(crate) fn reconsider(&mut self, cx: &mut Context, peers: &mut Peers, mempool: &mut Mempool) {
         // Without new transactions, nothing else would remove old entries.
-        self.inventory.rotate(cx.now);
+        self.gossip.inventory.rotate(cx.now);
         for id in mempool.take_evicted() {
-            self.inventory.forget_seen(&id);
+            self.gossip.inventory.forget(&Hash256(id.0));
         }
 
         for rejection in std::mem::take(&mut self.rejections) {
@@ -60,11 +60,11 @@ impl Relay {
                 Need::OtherAccount(payer, account) => mempool.account(payer) == *account,
             };
             if !still_holds {
-                self.inventory.forget_seen(&rejection.id);
+                self.gossip.inventory.forget(&rejection.id);
                 if let Some(peer) = rejection.from.and_then(|connection| peers.get_mut(&connection)) {
                     peer.relay.note_missed();
                 }
-            } else if self.inventory.holders(&rejection.id).is_some() {
+            } else if self.gossip.inventory.holders(&rejection.id).is_some() {
                 self.rejections.push_back(rejection);
             }
         }

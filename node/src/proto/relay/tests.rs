@@ -1,6 +1,6 @@
 use super::*;
 use crate::chain::{Hash256, Ledger, Mempool, Transaction};
-use crate::proto::limits::{FULL_LINKS, LATE_ANNOUNCEMENT, TRANSACTION_REQUEST};
+use crate::proto::limits::{FULL_LINKS, LATE_ANNOUNCEMENT, TRANSACTIONS_IN_FLIGHT};
 use crate::proto::payments::{Origin, Payments};
 use crate::proto::testing::{Fixture, peer_keys};
 use crate::proto::{Config, Direction, DropReason, Event, Output, SubmitError};
@@ -38,31 +38,16 @@ fn kinds(fixture: &mut Fixture, to: u64) -> Vec<MessageKind> {
 }
 
 #[test]
-fn announced_transaction_is_requested_from_one_peer_at_a_time() {
-    let (mut fixture, mut relay, _, mempool) = fixture(2);
-    let id = pay(0, 0, 5, 1).id();
-    for n in [1, 2] {
-        relay.on_announce(&mut fixture.cx, &mut fixture.peers, &mempool, connection(n), &[id]);
-    }
-    assert_eq!((kinds(&mut fixture, 1), kinds(&mut fixture, 2)), (vec![MessageKind::GetData], vec![]));
-    fixture.cx.now = fixture.cx.now + TRANSACTION_REQUEST;
-    relay.on_transaction_timer(&mut fixture.cx, &mut fixture.peers, id);
-    assert_eq!((kinds(&mut fixture, 1), kinds(&mut fixture, 2)), (vec![], vec![MessageKind::GetData]));
-    // When that connection closes too, no other peer has it, and a new announcement is requested again.
-    relay.release_requests(&mut fixture.cx, &mut fixture.peers, connection(2));
-    assert_eq!(relay.inventory.all_requested().count(), 0);
-    relay.on_announce(&mut fixture.cx, &mut fixture.peers, &mempool, connection(1), &[id]);
-    assert_eq!(kinds(&mut fixture, 1), [MessageKind::GetData]);
-}
-
-#[test]
 fn requests_to_one_peer_are_limited() {
     let (mut fixture, mut relay, _, mempool) = fixture(2);
     for batch in 0..5u8 {
         let ids: Vec<_> = (0..100u8).map(|n| TxId([batch + 1, n].repeat(16).try_into().unwrap())).collect();
         relay.on_announce(&mut fixture.cx, &mut fixture.peers, &mempool, connection(1), &ids);
     }
-    assert_eq!(fixture.peers.get(&connection(1)).unwrap().relay.requested, TRANSACTIONS_IN_FLIGHT);
+    let requests = fixture.take_sent(connection(1));
+    assert!(
+        matches!(&requests[..], [only] if matches!(&**only, Message::GetData { ids } if ids.len() == TRANSACTIONS_IN_FLIGHT))
+    );
     relay.on_announce(&mut fixture.cx, &mut fixture.peers, &mempool, connection(2), &[TxId([9; 32])]);
     assert_eq!(kinds(&mut fixture, 2), [MessageKind::GetData], "other peers have a limit of their own");
 }
@@ -76,7 +61,7 @@ fn valid_transaction_is_announced_to_peers_that_do_not_have_it() {
     relay.on_transactions(&mut fixture.cx, &mut fixture.peers, connection(1), &[transaction]);
     assert!(check(&mut fixture, &mut relay, &mut mempool) && mempool.contains(&transaction.id()));
     fixture.take_events();
-    relay.on_announce_timer(&mut fixture.cx, &mut fixture.peers, &mempool);
+    relay.send_batch(&mut fixture.cx, &mut fixture.peers, &mempool);
     assert_eq!([1, 2, 3].map(|n| kinds(&mut fixture, n)), [vec![], vec![], vec![MessageKind::Announce]]);
     assert_eq!(fixture.reputation(&peer_keys(1).node_id()), 10, "the sender is rewarded");
 }
@@ -112,7 +97,7 @@ fn peers_get_transactions_in_full_until_they_decline() {
     // One of them announces it first. The other one missed it, and gets later ones in full.
     fixture.cx.now = fixture.cx.now + LATE_ANNOUNCEMENT;
     relay.on_announce(&mut fixture.cx, &mut fixture.peers, &mempool, connection(2), &[second.id()]);
-    relay.on_late_timer(&mut fixture.cx, &mut fixture.peers, &mempool);
+    relay.gossip.on_late_timer(&mut fixture.cx, &mut fixture.peers);
     assert_eq!([2, 3].map(|n| kinds(&mut fixture, n)), [vec![], vec![Announce]]);
     relay.on_get_data(&mut fixture.cx, &mut fixture.peers, &mempool, connection(3), &[second.id()]);
     fixture.cx.now = fixture.cx.now + fixture.cx.config.timing.announce;
@@ -137,7 +122,7 @@ fn redundant_copies_are_declined() {
 fn own_transaction_is_sent_to_all_peers() {
     let (mut fixture, mut relay, mut mempool) = mixed_fixture(2);
     fixture.peers.iter_mut().for_each(|(_, peer)| peer.relay.push.announce_only = true);
-    relay.submit(&mut fixture.cx, &mut fixture.peers, pay(0, 0, 5, 1));
+    relay.submit(&mut fixture.cx, pay(0, 0, 5, 1));
     assert!(check(&mut fixture, &mut relay, &mut mempool));
     assert_eq!([1, 2].map(|n| kinds(&mut fixture, n)), [vec![MessageKind::Transactions], vec![MessageKind::Transactions]]);
 }
@@ -161,7 +146,7 @@ fn sender_of_an_invalid_transaction_is_penalized() {
         .collect();
     assert_eq!(reasons, [DropReason::Invalid, DropReason::Duplicate]);
     // The user gets the reason instead.
-    relay.submit(&mut fixture.cx, &mut fixture.peers, pay(0, 0, 5, 1));
+    relay.submit(&mut fixture.cx, pay(0, 0, 5, 1));
     assert!(check(&mut fixture, &mut relay, &mut mempool));
     let (Fixture { cx, peers }, uncovered) = (&mut fixture, pay(99, 0, 5, 1));
     assert!(!relay.submit_own(cx, peers, &mut mempool, &mut Payments::default(), uncovered, Origin::User));
@@ -185,29 +170,14 @@ fn unknown_block_is_not_served() {
     }
 }
 
-/// The first peer does not have the transaction. Its timer fires shortly after the transaction was requested from the second one.
 #[test]
 fn pushed_transactions_are_sent_without_a_request() {
     let (mut fixture, mut relay, _, mut mempool) = fixture(2);
     fixture.cx.config.relay.push_transactions = true;
     relay.on_transactions(&mut fixture.cx, &mut fixture.peers, connection(1), &[pay(0, 0, 5, 1)]);
     assert!(check(&mut fixture, &mut relay, &mut mempool));
-    relay.on_announce_timer(&mut fixture.cx, &mut fixture.peers, &mempool);
+    relay.send_batch(&mut fixture.cx, &mut fixture.peers, &mempool);
     assert_eq!((kinds(&mut fixture, 1), kinds(&mut fixture, 2)), (vec![], vec![MessageKind::Transactions]));
-}
-
-#[test]
-fn expired_request_does_not_count_against_the_next_peer() {
-    let (mut fixture, mut relay, _, mempool) = fixture(2);
-    let id = pay(0, 0, 5, 1).id();
-    for n in [1, 2] {
-        relay.on_announce(&mut fixture.cx, &mut fixture.peers, &mempool, connection(n), &[id]);
-    }
-    fixture.cx.now = fixture.cx.now + TRANSACTION_REQUEST / 2;
-    relay.on_not_found(&mut fixture.cx, &mut fixture.peers, connection(1), id);
-    fixture.cx.now = fixture.cx.now + TRANSACTION_REQUEST / 2;
-    relay.on_transaction_timer(&mut fixture.cx, &mut fixture.peers, id);
-    assert_eq!(relay.inventory.requested(&id).map(|(peer, _)| peer), Some(connection(2)));
 }
 
 #[test]
@@ -215,9 +185,9 @@ fn submitted_transaction_ends_a_pending_request() {
     let (mut fixture, mut relay, _, mempool) = fixture(1);
     let transaction = pay(0, 0, 5, 1);
     relay.on_announce(&mut fixture.cx, &mut fixture.peers, &mempool, connection(1), &[transaction.id()]);
-    assert_eq!(fixture.peers.get(&connection(1)).unwrap().relay.requested, 1);
-    relay.submit(&mut fixture.cx, &mut fixture.peers, transaction);
-    assert_eq!(fixture.peers.get(&connection(1)).unwrap().relay.requested, 0);
+    assert_eq!(relay.gossip.fetcher.len(), 1);
+    relay.submit(&mut fixture.cx, transaction);
+    assert_eq!(relay.gossip.fetcher.len(), 0);
 }
 
 #[test]
@@ -228,16 +198,16 @@ fn transaction_is_refused_while_too_many_are_being_checked() {
     let excess = pay(1, 0, 5, 1);
     fixture.take_events();
 
-    relay.submit(&mut fixture.cx, &mut fixture.peers, pay(2, 0, 5, 1));
+    relay.submit(&mut fixture.cx, pay(2, 0, 5, 1));
     assert!(check(&mut fixture, &mut relay, &mut mempool));
     assert_eq!(relay.checking, TRANSACTIONS_CHECKING - 1, "a finished check frees its slot");
     fixture.take_events();
 
-    relay.submit(&mut fixture.cx, &mut fixture.peers, last);
-    relay.submit(&mut fixture.cx, &mut fixture.peers, excess);
+    relay.submit(&mut fixture.cx, last);
+    relay.submit(&mut fixture.cx, excess);
     assert_eq!(relay.checking, TRANSACTIONS_CHECKING);
     assert_eq!(fixture.take_events(), [Event::TransactionRejected { id: excess.id(), reason: SubmitError::Overloaded }]);
-    assert!(relay.inventory.holders(&excess.id()).is_none(), "a later announcement is requested again");
+    assert!(relay.gossip.inventory.holders(&Hash256(excess.id().0)).is_none(), "a later announcement is requested again");
 }
 
 /// Selecting the best transactions takes long if there are many.

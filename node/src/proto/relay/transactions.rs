@@ -1,25 +1,29 @@
-//! Relays transactions: a peer announces their ids, the node requests them from one peer at a time, checks them, adds them to the
-//! mempool and announces them to other peers.
+//! Relays transactions: takes them from peers, checks them, adds them to the mempool and passes them on.
 
 use super::Relay;
 use crate::chain::{Hash256, Header, Mempool, Transaction, TransactionError, TxId};
 use crate::proto::config::RelayMode;
 use crate::proto::context::Context;
-use crate::proto::limits::{
-    BACKLOG_POLLS, TRANSACTION_REQUEST, TRANSACTIONS_BYTES, TRANSACTIONS_CHECKING, TRANSACTIONS_IN_FLIGHT,
-};
+use crate::proto::gossip::Arrival;
+use crate::proto::limits::{BACKLOG_POLLS, TRANSACTIONS_BYTES, TRANSACTIONS_CHECKING};
 use crate::proto::payments::{Origin, Payments};
 use crate::proto::peer_data::Asked;
 use crate::proto::peers::{Peers, Sender};
-use crate::proto::timers::Timer;
-use crate::proto::{ConnectionId, Contribution, DropReason, Event, Misbehavior, Output, Requested, SubmitError, Time};
+use crate::proto::{ConnectionId, Contribution, DropReason, Event, Misbehavior, Output, SubmitError};
 use crate::wire::limits::MAX_IDS;
 use crate::wire::{Capabilities, Message};
 use std::collections::BTreeSet;
 
+/// Transactions whose signatures are being checked.
+pub(super) struct Check {
+    /// `None` if they were submitted to this node.
+    sender: Option<Sender>,
+    ids: Vec<TxId>,
+    was_requested: bool,
+}
+
 impl Relay {
-    /// A peer announces transactions. Requests the unknown ones. If one is requested from another peer already, remembers this
-    /// one as a further sender.
+    /// A peer announces transactions. Fetches the unknown ones.
     pub(crate) fn on_announce(
         &mut self,
         cx: &mut Context,
@@ -30,56 +34,39 @@ impl Relay {
     ) {
         let Some(peer) = peers.get_mut(&connection) else { return };
         let is_listing = cx.now < peer.relay.listing_until;
-        let mut unknown = 0;
+        let mut unknown = Vec::new();
         for id in ids {
-            if let Some(is_news) = self.note_holder(mempool, id, connection, cx.now) {
-                if !is_listing {
-                    cx.metrics.count_drop(DropReason::Duplicate);
-                }
-                if !is_listing && is_news {
-                    peer.note_use(cx.now);
-                }
-            } else if !(is_listing && mempool.has_expired(id)) {
-                // Nodes that polled for expired transactions would hand them back to each other forever.
-                peer.relay.offer(*id);
-                unknown += 1;
+            let hash = Hash256(id.0);
+            let (is_known, is_news) = match self.gossip.inventory.holders(&hash) {
+                Some(mut holders) => (true, holders.add(connection)),
+                None if mempool.contains(id) => (true, self.gossip.inventory.entry(&hash, cx.now).add(connection)),
+                None => (false, true),
+            };
+            if !is_listing && (is_known || self.gossip.fetcher.is_missing(&hash)) {
+                cx.metrics.count_drop(DropReason::Duplicate);
+            }
+            if !is_listing && is_news {
+                peer.note_use(cx.now);
+            }
+
+            // Nodes that polled for expired transactions would hand them back to each other forever.
+            let is_wanted = !(is_known || is_listing && mempool.has_expired(id));
+            if is_wanted {
+                unknown.push(hash);
             }
         }
 
-        if ids.len() >= MAX_IDS && unknown > 0 {
+        if ids.len() >= MAX_IDS && !unknown.is_empty() {
             peer.relay.owed_polls = BACKLOG_POLLS;
         }
         if is_listing {
-            self.on_listing(cx.now, peer, mempool, ids, unknown);
+            self.on_listing(cx.now, peers, mempool, connection, ids, unknown.len());
         }
-        self.request_offered(cx, peers, mempool, connection);
-    }
 
-    /// A peer has a transaction. Returns whether that is news, or `None` if the transaction is unknown.
-    fn note_holder(&mut self, mempool: &Mempool, id: &TxId, connection: ConnectionId, now: Time) -> Option<bool> {
-        if let Some(mut holders) = self.inventory.holders(id) {
-            return Some(holders.add(connection));
+        for id in unknown {
+            self.gossip.fetcher.offer(peers, connection, id, cx.now);
         }
-        mempool.contains(id).then(|| self.inventory.entry(*id, now).add(connection))
-    }
-
-    /// Requests as many of a peer's announced transactions as its limit allows. It follows each of the peer's answers, so a slow link
-    /// sets its own pace.
-    pub(crate) fn request_offered(&mut self, cx: &mut Context, peers: &mut Peers, mempool: &Mempool, connection: ConnectionId) {
-        let Some(peer) = peers.get_mut(&connection) else { return };
-        let mut wanted = Vec::new();
-        while peer.relay.requested + wanted.len() < TRANSACTIONS_IN_FLIGHT
-            && let Some(id) = peer.relay.offered.pop_front()
-        {
-            if self.note_holder(mempool, &id, connection, cx.now).is_none() {
-                self.inventory.request(id, connection, cx.now + TRANSACTION_REQUEST);
-                wanted.push(id);
-            }
-        }
-        if peer.relay.offered.is_empty() {
-            peer.relay.offered.shrink_to_fit();
-        }
-        send_request(cx, peers, connection, wanted);
+        self.gossip.fetcher.request(cx, peers, connection);
     }
 
     /// A peer offers transactions while the node is catching up.
@@ -88,7 +75,8 @@ impl Relay {
         if let Some(peer) = peers.get_mut(&connection) {
             peer.relay.note_missed();
         }
-        self.pushers.suspend(cx, peers, connection);
+        self.gossip.fetcher.remove_source(cx, peers, connection);
+        self.gossip.pushers.suspend(cx, peers, connection);
     }
 
     /// The node has caught up. It requests the transactions that it has missed from the healthiest peer, and shows its `tip` to those that
@@ -106,50 +94,6 @@ impl Relay {
             .collect();
         peers.broadcast(cx, declined, Message::Headers { answer: false, headers: vec![*tip] });
         self.poll(cx, peers, connection);
-    }
-
-    /// A peer did not send a transaction in time.
-    pub(crate) fn on_transaction_timer(&mut self, cx: &mut Context, peers: &mut Peers, id: TxId) {
-        // Since the timer was set, the transaction may have been requested from another peer.
-        if let Some((peer, deadline)) = self.inventory.requested(&id)
-            && cx.now >= deadline
-        {
-            if let Some(peer) = peers.get_mut(&peer) {
-                peer.note_request(false);
-                peer.relay.note_missed();
-            }
-            self.request_elsewhere(cx, peers, id, peer);
-        }
-    }
-
-    /// Requests a transaction that was requested from `failed` from another peer that has it.
-    fn request_elsewhere(&mut self, cx: &mut Context, peers: &mut Peers, id: TxId, failed: ConnectionId) {
-        let Some(request) = self.inventory.request_to(&id, failed) else { return };
-        cx.timers.cancel(request.deadline, Timer::Transaction(id));
-        if let Some(peer) = peers.get_mut(&failed) {
-            peer.relay.requested = peer.relay.requested.saturating_sub(1);
-        }
-        request.holders.retain(|holder| *holder != failed);
-        // The healthiest peer; of equal ones the first to announce it.
-        let ready = |holder: &ConnectionId| peers.get(holder).filter(|peer| peer.is_ready());
-        let scored = request.holders.iter().rev().filter_map(|holder| Some((ready(holder)?.health.score(), *holder)));
-        match scored.max_by_key(|(score, _)| *score).map(|(_, holder)| holder) {
-            Some(next) => {
-                self.inventory.request(id, next, cx.now + TRANSACTION_REQUEST);
-                send_request(cx, peers, next, vec![id]);
-            }
-            None => self.inventory.forget(&id),
-        }
-    }
-
-    /// A connection was closed: what was requested over it is requested from other peers.
-    pub(crate) fn release_requests(&mut self, cx: &mut Context, peers: &mut Peers, connection: ConnectionId) {
-        self.inventory.forget_holder(connection);
-        let requested: Vec<_> = self.inventory.all_requested().copied().collect();
-        for id in requested {
-            self.request_elsewhere(cx, peers, id, connection);
-        }
-        self.pushers.invite_best(cx, peers);
     }
 
     /// Sends requested transactions from the mempool, each once, however often the request names it.
@@ -180,12 +124,6 @@ impl Relay {
         }
     }
 
-    /// A peer does not have a transaction that it announced. The transaction may have been mined meanwhile, so this is not
-    /// misbehavior.
-    pub(crate) fn on_not_found(&mut self, cx: &mut Context, peers: &mut Peers, connection: ConnectionId, id: TxId) {
-        self.request_elsewhere(cx, peers, id, connection);
-    }
-
     pub(crate) fn on_transactions(
         &mut self,
         cx: &mut Context,
@@ -193,55 +131,42 @@ impl Relay {
         connection: ConnectionId,
         transactions: &[Transaction],
     ) {
-        let (mut new, mut ids) = (Vec::new(), Vec::new());
+        let mut new = Vec::new();
+        let mut check = Check { sender: peers.sender(connection), ids: Vec::new(), was_requested: true };
         for transaction in transactions {
             let id = transaction.id();
-            if self.note_arrival(cx, peers, id, Some(connection)) {
+            check.was_requested &= self.gossip.fetcher.on_item(peers, connection, &Hash256(id.0), Transaction::SIZE, cx.now);
+            if self.gossip.note_arrival(&Hash256(id.0), Some(connection), cx.now) {
                 new.push(*transaction);
-                ids.push(id);
+                check.ids.push(id);
             } else {
                 cx.report_dropped(Hash256(id.0), connection, DropReason::Duplicate);
             }
         }
         // Under load, nearly every batch has something new.
         if cx.config.relay.mode() == RelayMode::Mixed && new.len() * 2 < transactions.len() {
-            self.pushers.on_duplicate(cx, peers, connection);
+            self.gossip.pushers.on_duplicate(cx, peers, connection);
         }
-        self.check(cx, peers.sender(connection), new, ids);
-    }
-
-    /// A transaction arrived from a peer or was submitted. Returns whether it is new.
-    fn note_arrival(&mut self, cx: &mut Context, peers: &mut Peers, id: TxId, from: Option<ConnectionId>) -> bool {
-        let (request, is_new) = self.inventory.arrive(id, from, cx.now);
-        if let Some((requested_from, deadline)) = request {
-            cx.timers.cancel(deadline, Timer::Transaction(id));
-            if let Some(peer) = peers.get_mut(&requested_from) {
-                peer.relay.requested = peer.relay.requested.saturating_sub(1);
-                if Some(requested_from) == from {
-                    peer.note_request(true);
-                    self.pushers.on_fetched(cx, peers, requested_from);
-                }
-            }
-        }
-        is_new
+        self.check(cx, check, new);
+        self.gossip.fetcher.request(cx, peers, connection);
     }
 
     /// Has the signatures of transactions checked by the driver.
-    fn check(&mut self, cx: &mut Context, sender: Option<Sender>, transactions: Vec<Transaction>, ids: Vec<TxId>) {
+    fn check(&mut self, cx: &mut Context, check: Check, transactions: Vec<Transaction>) {
         if transactions.is_empty() {
             return;
         }
         if self.checking + transactions.len() > TRANSACTIONS_CHECKING {
             // This node is too slow. A poll brings them back.
-            for id in ids {
-                self.inventory.forget(&id);
-                reject(cx, id, SubmitError::Overloaded, sender.map(|sender| sender.connection));
+            for id in check.ids {
+                self.gossip.inventory.forget(&Hash256(id.0));
+                reject(cx, id, SubmitError::Overloaded, check.sender.map(|sender| sender.connection));
             }
             return;
         }
         let request = cx.next_request();
-        self.checking += ids.len();
-        self.checks.insert(request, (sender, ids));
+        self.checking += check.ids.len();
+        self.checks.insert(request, check);
         cx.out.push(Output::CheckTransactions { request, transactions });
     }
 
@@ -255,7 +180,7 @@ impl Relay {
         request: u64,
         results: Vec<(Transaction, Result<(), TransactionError>)>,
     ) -> bool {
-        let Some((sender, ids)) = self.checks.remove(&request) else { return false };
+        let Some(Check { sender, ids, was_requested }) = self.checks.remove(&request) else { return false };
         self.checking -= ids.len();
 
         let from = sender.map(|sender| sender.connection);
@@ -267,7 +192,7 @@ impl Relay {
                     Ok(()) => {
                         cx.event(Event::TransactionAccepted { id, from });
                         accepted.push(id);
-                        self.credit_sender(cx, peers, from, &transaction);
+                        self.credit_sender(cx, peers, from, &transaction, was_requested);
                     }
                     Err(error) => {
                         self.note_rejection(mempool, id, transaction.transfer.from, &error, from);
@@ -290,13 +215,20 @@ impl Relay {
     }
 
     /// Only accepted transactions count, so that a peer can't raise its share by sending junk.
-    fn credit_sender(&mut self, cx: &mut Context, peers: &mut Peers, from: Option<ConnectionId>, transaction: &Transaction) {
+    fn credit_sender(
+        &mut self,
+        cx: &mut Context,
+        peers: &mut Peers,
+        from: Option<ConnectionId>,
+        transaction: &Transaction,
+        was_requested: bool,
+    ) {
         if cx.config.relay.mode() == RelayMode::Mixed
             && let Some(connection) = from
             && let Some(peer) = peers.get(&connection)
         {
             let is_its_own = peer.id.account() == transaction.transfer.from;
-            self.pushers.on_first(cx, peers, connection, is_its_own);
+            self.gossip.pushers.on_first(cx, peers, connection, Arrival::new(was_requested, is_its_own));
         }
     }
 
@@ -311,7 +243,7 @@ impl Relay {
         origin: Origin,
     ) -> bool {
         let id = transaction.id();
-        self.note_arrival(cx, peers, id, None);
+        self.gossip.note_arrival(&Hash256(id.0), None, cx.now);
         if let Err(error) = payments.submit(cx, mempool, id, transaction, origin) {
             self.note_rejection(mempool, id, transaction.transfer.from, &error, None);
             reject(cx, id, error, None);
@@ -323,40 +255,12 @@ impl Relay {
         true
     }
 
-    /// Announces transactions that came back to the mempool to the peers that are not known to have them.
-    pub(crate) fn announce_returned(&mut self, cx: &mut Context, peers: &mut Peers, mempool: &Mempool, ids: &[TxId]) {
-        // They were in a block, so most peers have them.
-        self.announce(cx, peers, mempool, ids, Origin::Peer);
-    }
-
-    /// Sends transactions to all peers again, because these may have lost or rejected them.
-    pub(crate) fn announce_again(&mut self, cx: &mut Context, peers: &mut Peers, mempool: &Mempool, ids: &[TxId]) {
-        ids.iter().for_each(|id| self.inventory.forget_seen(id));
-        self.announce(cx, peers, mempool, ids, Origin::User);
-    }
-
     /// Submits a transaction that was signed elsewhere.
-    pub(crate) fn submit(&mut self, cx: &mut Context, peers: &mut Peers, transaction: Transaction) {
+    pub(crate) fn submit(&mut self, cx: &mut Context, transaction: Transaction) {
         let id = transaction.id();
-        self.note_arrival(cx, peers, id, None);
-        self.check(cx, None, vec![transaction], vec![id]);
+        self.gossip.note_arrival(&Hash256(id.0), None, cx.now);
+        self.check(cx, Check { sender: None, ids: vec![id], was_requested: false }, vec![transaction]);
     }
-}
-
-fn send_request(cx: &mut Context, peers: &mut Peers, connection: ConnectionId, ids: Vec<TxId>) {
-    if ids.is_empty() {
-        return;
-    }
-    let Some(peer) = peers.get_mut(&connection) else { return };
-    peer.relay.requested += ids.len();
-    // It sends later ones in full.
-    peer.relay.push.asked = Asked::ToPush;
-    for id in &ids {
-        cx.set_timer(TRANSACTION_REQUEST, Timer::Transaction(*id));
-    }
-    let request = if let [id] = ids[..] { Requested::Transaction(id) } else { Requested::Transactions(ids.len()) };
-    cx.event(Event::RequestSent { connection, request });
-    peers.send(cx, connection, Message::GetData { ids });
 }
 
 /// Reports that a transaction was rejected.

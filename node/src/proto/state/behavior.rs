@@ -19,8 +19,8 @@ pub trait NodeBehavior: Send {
     /// Counts bytes of a message that isn't complete yet. An [`Input::ReceivedChunk`] follows. If a wrapper doesn't pass this on, its
     /// node counts each message only when it ends.
     fn count_arriving(&mut self, _now: Time, _connection: ConnectionId, _bytes: usize) {}
-    /// Reports a message of [low priority](crate::proto::Priority::Low) that the connection's outbox has dropped, because it was too
-    /// old or there was no room. Other priorities aren't reported, since whoever waits for such a message has a timeout.
+    /// Reports a message that the connection's outbox has dropped, because it was too old or there was no room. Drivers report those of
+    /// [low priority](crate::proto::Priority::Low), and requests for published messages. Whoever waits for any other has a timeout.
     ///
     /// The node may set a timer, so a driver reads [`next_deadline`](Self::next_deadline) again afterwards. If a wrapper doesn't pass
     /// this on, its node assumes that the message was sent.

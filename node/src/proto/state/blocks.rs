@@ -26,7 +26,7 @@ impl State {
         sync.continue_after_block(cx, peers);
 
         if relay.missed_transactions {
-            self.fetch_missed_transactions();
+            self.repair();
         }
     }
 

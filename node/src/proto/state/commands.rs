@@ -13,7 +13,7 @@ impl State {
             Command::Transfer { to, amount, fee } => self.transfer(to, amount, fee, None, Origin::User),
             Command::SampleTransfer { to, amount, fee } => self.transfer(to, amount, fee, None, Origin::Traffic),
             Command::ReplaceTransfer { to, amount, fee, nonce } => self.transfer(to, amount, fee, Some(nonce), Origin::User),
-            Command::Submit(transaction) => self.relay.submit(cx, peers, *transaction),
+            Command::Submit(transaction) => self.relay.submit(cx, *transaction),
             Command::Publish { topic, kind, data } => self.protocols.publish(cx, peers, topic, kind, data.into()),
             Command::Send { to, protocol, kind, data } => self.protocols.send(cx, peers, to, (protocol, kind), data.into()),
             Command::Deliver { request, delivery } => self.protocols.deliver(cx, peers, request, *delivery),

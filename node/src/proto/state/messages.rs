@@ -1,7 +1,7 @@
 //! Messages from peers: checks their rate and passes them to the component that they concern.
 
 use super::State;
-use crate::chain::{BlockId, Header, Ledger, TxId};
+use crate::chain::{BlockId, Header, Ledger};
 use crate::proto::counters::Metric;
 use crate::proto::peers::Allowance;
 use crate::proto::sync::answer_state_part;
@@ -128,27 +128,20 @@ impl State {
             Message::NotFound { ids } => {
                 let mut concerns_sync = false;
                 for id in ids {
-                    if sync.on_not_found(cx, peers, connection, BlockId(id.0)) {
-                        concerns_sync = true;
-                    } else {
-                        relay.on_not_found(cx, peers, connection, TxId(id.0));
-                    }
+                    concerns_sync |= sync.on_not_found(cx, peers, connection, BlockId(id.0));
                 }
-                relay.request_offered(cx, peers, mempool, connection);
                 // This message has no rate limit, and scheduling may walk a whole window of blocks.
                 if concerns_sync {
                     sync.schedule(cx, peers);
                 }
-                self.protocols.on_not_found(cx, peers, connection, ids);
+                relay.gossip.fetcher.on_not_found(cx, peers, connection, ids);
+                self.protocols.gossip_mut().fetcher.on_not_found(cx, peers, connection, ids);
             }
             // They would take bandwidth from the download, and can't be checked against an old state anyway.
             Message::Transactions { .. } | Message::Announce { .. } if sync.is_catching_up() => {
                 relay.postpone_transactions(cx, peers, connection);
             }
-            Message::Transactions { transactions } => {
-                relay.on_transactions(cx, peers, connection, transactions);
-                relay.request_offered(cx, peers, mempool, connection);
-            }
+            Message::Transactions { transactions } => relay.on_transactions(cx, peers, connection, transactions),
             Message::GetMempool { limit } => {
                 let ids = relay.best_ids(cx.now, mempool, *limit as usize);
                 peers.serve(cx, connection, Message::Announce { ids });

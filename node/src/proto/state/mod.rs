@@ -2,8 +2,8 @@
 //!
 //! `blocks` handles changes of the chain, `commands` carries out commands, `connections` handles new and ended connections,
 //! `messages` checks the rate of messages from peers and dispatches them, `payments` connects the payments with the relay and the
-//! store, `protocols` does so for custom protocols, `decisions` carries out what they decide about the chain, and `behavior` is the
-//! interface through which drivers run a node.
+//! store, `protocols` does so for custom protocols, `decisions` carries out what they decide about the chain, `repairs` gets back
+//! what gossip has lost, and `behavior` is the interface through which drivers run a node.
 
 mod behavior;
 mod blocks;
@@ -13,12 +13,14 @@ mod decisions;
 mod messages;
 mod payments;
 mod protocols;
+mod repairs;
 
 pub use behavior::{BehaviorWrapper, NodeBehavior, Order};
 
 use super::block_requests::BlockRequests;
 use super::context::Context;
 use super::discovery::Discovery;
+use super::feed::Feed;
 use super::limits::{
     BANS, COLLECTED_BLOCKS, INBOUND_QUERIES, MAINTENANCE, MEMPOOL_EXPIRY_CHECK, MINING_LAG, OWN_PAUSE, QUERY_CONNECTIONS,
     USER_CONNECTIONS,
@@ -41,7 +43,7 @@ use crate::chain::limits::{MAX_BODIES, POOL_TRANSACTIONS};
 use crate::chain::{KeyPair, Ledger, Mempool, NodeId};
 use crate::shared_sort::SharedSort;
 use crate::store::{SavedAddresses, SavedBan};
-use crate::wire::MessageKind;
+use crate::wire::{Message, MessageKind};
 use decisions::Decisions;
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -242,6 +244,8 @@ impl State {
         if let Some(pause) = self.cx.timers.postpone_after_pause(self.cx.now, OWN_PAUSE) {
             self.peers.iter_mut().for_each(|(_, peer)| peer.extend_deadlines(pause));
             self.sync.extend_deadlines(pause);
+            self.relay.gossip.fetcher.extend_deadlines(pause);
+            self.protocols.gossip_mut().fetcher.extend_deadlines(pause);
             self.discovery.extend_deadlines(pause);
             self.miner.extend_deadlines(pause);
         }
@@ -261,7 +265,7 @@ impl State {
     fn release_requests(&mut self, connection: ConnectionId) {
         let Self { cx, peers, .. } = self;
         self.sync.release_requests(cx, peers, connection);
-        self.relay.release_requests(cx, peers, connection);
+        self.relay.gossip.on_closed(cx, peers, connection);
         self.discovery.release_queries(cx, peers, connection);
         self.protocols.on_closed(cx, peers, &self.sync.ledger, connection);
     }
@@ -344,11 +348,13 @@ impl State {
             Timer::OverdueBlock(id, connection) => self.sync.on_overdue_timer(cx, peers, id, connection),
             Timer::Downloads | Timer::Stalled => self.sync.schedule(cx, peers),
             Timer::StateParts => self.sync.on_state_timer(cx, peers),
-            Timer::Transaction(id) => self.relay.on_transaction_timer(cx, peers, id),
-            Timer::Announce => self.relay.on_announce_timer(cx, peers, &self.mempool),
-            Timer::AnnounceLate => self.relay.on_late_timer(cx, peers, &self.mempool),
+            Timer::Fetch(Feed::Transactions) => self.relay.gossip.fetcher.on_timer(cx, peers),
+            Timer::Fetch(Feed::Published) => self.protocols.gossip_mut().fetcher.on_timer(cx, peers),
+            Timer::Announce => self.relay.send_batch(cx, peers, &self.mempool),
+            Timer::AnnounceLate(Feed::Transactions) => self.relay.gossip.on_late_timer(cx, peers),
+            Timer::AnnounceLate(Feed::Published) => self.protocols.gossip_mut().on_late_timer(cx, peers),
             Timer::Share => self.relay.on_share_timer(cx, peers, &self.sync.ledger),
-            Timer::Poll => self.fetch_missed_transactions(),
+            Timer::Repair => self.repair(),
             Timer::Dial => self.discovery.on_dial_timer(cx, peers),
             Timer::Exchange => self.discovery.on_exchange_timer(cx, peers),
             Timer::Feeler => self.discovery.on_feeler_timer(cx, peers),
@@ -370,8 +376,6 @@ impl State {
             Timer::Protocol(index, timer) => self.protocols.on_timer(cx, peers, &self.sync.ledger, index, timer),
             Timer::OwnMessages => self.protocols.deliver_own_messages(cx, peers, &self.sync.ledger),
             Timer::Receipt(number) => self.protocols.on_receipt_timer(cx, peers, &self.sync.ledger, number),
-            Timer::AnnouncePublished => self.protocols.on_announce_timer(cx, peers),
-            Timer::FetchPublished => self.protocols.on_fetch_timer(cx, peers),
             Timer::Store => self.store(&[]),
             Timer::StoreRetry => self.storage.on_retry_timer(cx, &self.sync.ledger),
             Timer::ReadRetry => self.read_retries.on_timer(cx),
@@ -416,7 +420,7 @@ impl State {
             return;
         }
         self.note_others();
-        self.fetch_missed_transactions();
+        self.repair();
         let Self { cx, peers, .. } = self;
         self.maintained = cx.now;
         if cx.failures.contains_key(Failure::CLOCK) {
@@ -459,6 +463,7 @@ impl State {
         let sizes =
             sizes.into_iter().chain(self.relay.sizes(&self.peers)).chain(self.sync.sizes(&self.peers, &self.cx.config.sync));
         let sizes = sizes.chain(self.discovery.sizes(&self.peers)).chain(self.traversal.sizes(&self.cx));
+        let sizes = sizes.chain(self.relay.gossip.sizes()).chain(self.protocols.gossip().sizes());
         let exceeded = sizes.chain(self.payments.sizes()).find(|(_, count, limit)| count > limit);
         exceeded.map(|(what, count, limit)| format!("{count} {what}, the limit is {limit}"))
     }
@@ -531,6 +536,11 @@ impl NodeBehavior for State {
             peer.count_arriving(bytes);
             self.sync.measure_line(now, bytes);
         }
+    }
+
+    fn on_dropped(&mut self, now: Time, connection: ConnectionId, message: &Message) {
+        self.cx.now = now;
+        self.note_dropped(connection, message);
     }
 
     fn next_deadline(&self) -> Time {

@@ -56,20 +56,6 @@ impl State {
         }
     }
 
-    /// Polls a peer if one is due, unless the node leaves transactions for later.
-    pub(super) fn fetch_missed_transactions(&mut self) {
-        let Self { cx, peers, relay, sync, .. } = self;
-        if sync.is_catching_up() {
-            return;
-        }
-
-        if !relay.missed_transactions {
-            relay.poll_due(cx, peers);
-        } else if let Some(tip) = sync.ledger.header(&sync.ledger.tip().id) {
-            relay.resume_transactions(cx, peers, tip);
-        }
-    }
-
     /// Removes old transactions. Kept payments return at once.
     pub(super) fn expire_mempool(&mut self) {
         self.mempool.expire(self.cx.now.as_millis());
@@ -79,7 +65,8 @@ impl State {
 
     pub(super) fn announce_payments_again(&mut self) {
         let due = self.payments.take_due(self.cx.now, &self.mempool);
-        self.relay.announce_again(&mut self.cx, &mut self.peers, &self.mempool, &due);
+        self.relay.announce_again(&self.peers, &due);
+        self.repair();
         self.review_payments();
     }
 

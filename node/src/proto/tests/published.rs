@@ -105,41 +105,6 @@ fn peer_that_goes_on_pushing_is_declined_again() {
 }
 
 #[test]
-fn missing_message_is_requested_from_each_holder_in_turn() {
-    let mut test = node(&[CURRENT; 4]);
-    let ids = vec![id(0, 1)];
-    for n in 1..=4 {
-        test.receive(n, Message::AnnouncePublished { ids: ids.clone() });
-    }
-    assert_eq!(requests(&mut test, 1), ids);
-    assert!(test.sent.is_empty());
-
-    test.receive(1, Message::NotFound { ids: ids.clone() });
-    test.wait(SECOND / 10);
-    assert_eq!(requests(&mut test, 2), ids);
-
-    test.handle(Input::Disconnected { connection: connection(2), reason: DisconnectReason::ConnectionReset });
-    test.wait(SECOND / 10);
-    assert_eq!(requests(&mut test, 3), ids);
-    assert_eq!(requests(&mut test, 4), []);
-
-    test.wait(SECOND * 3 / 2);
-    assert_eq!(requests(&mut test, 4), ids);
-}
-
-#[test]
-fn peer_that_withholds_a_message_gets_no_requests_for_a_while() {
-    let mut test = node(&[CURRENT]);
-    test.receive(1, Message::AnnouncePublished { ids: vec![id(0, 1)] });
-    test.wait(2 * SECOND);
-    test.receive(1, Message::AnnouncePublished { ids: vec![id(1, 1)] });
-    assert_eq!(requests(&mut test, 1), [id(0, 1)]);
-
-    test.wait(10 * SECOND);
-    assert_eq!(requests(&mut test, 1), [id(1, 1)]);
-}
-
-#[test]
 fn message_that_is_no_longer_kept_is_not_found() {
     let mut test = node(&[CURRENT]);
     test.receive(1, message(0, 1));

@@ -125,7 +125,7 @@ fn branch_from_far_below_the_tip_becomes_the_main_chain() {
 }
 
 /// What peers can make a node store in addition to the validated chain, in bytes: the sum of all limits.
-const MOST_HELD: i64 = 50_000_000;
+const MOST_HELD: i64 = 55_000_000;
 
 /// A new node cannot tell whether headers have enough work. Attackers send endless chains, blocks, announcements and addresses.
 #[test]

@@ -2,6 +2,7 @@
 
 use super::*;
 use crate::chain::Header;
+use crate::proto::feed::Feed;
 use crate::proto::limits::{SERVED_BURST, SPAM_BURST};
 use crate::proto::relay::blocks::compact_block;
 
@@ -175,9 +176,10 @@ fn refused_request_for_a_transaction_leaves_no_timer() {
     test.receive(2, Message::Announce { ids: vec![id] });
 
     test.receive(1, Message::NotFound { ids: vec![Hash256(id.0)] });
-    assert_eq!(test.node.cx.timers.count(Timer::Transaction(id)), 1, "the second peer has the same deadline");
+    assert_eq!(test.node.cx.timers.count(Timer::Fetch(Feed::Transactions)), 1, "all requests share one timer");
     test.receive(2, Message::NotFound { ids: vec![Hash256(id.0)] });
-    assert_eq!(test.node.cx.timers.count(Timer::Transaction(id)), 0);
+    test.wait(SECOND);
+    assert_eq!(test.node.cx.timers.count(Timer::Fetch(Feed::Transactions)), 0);
 }
 
 #[test]

@@ -91,7 +91,7 @@ fn reorg_sends_a_payment_to_the_miners_also_after_a_restart() {
 fn kept_payment_is_announced_again_at_growing_intervals() {
     let mut net = Net::new(spec(0), 4);
     net.add(fixed(&[], false));
-    net.add(fixed(&[0], false));
+    net.add(Config { reports_transfers: true, ..fixed(&[0], false) });
     net.sim.run_for(SECOND);
     run(&mut net, 0, Command::Ignore([keys(1).node_id()].into()));
     run(&mut net, 0, Command::PauseSync(true));
@@ -100,11 +100,12 @@ fn kept_payment_is_announced_again_at_growing_intervals() {
     run(&mut net, 1, Command::MineBlock);
     let transfer = Transfer { chain: spec(0).chain, from: payer.account_id(), to: SHOP, amount: 7, fee: 1, nonce: 0 };
     run(&mut net, 0, Command::Ignore([].into()));
-    run(&mut net, 1, Command::Submit(Box::new(transfer.sign(&payer))));
+    let payment = transfer.sign(&payer);
+    run(&mut net, 1, Command::Submit(Box::new(payment)));
     assert_eq!((mempool(&net, 0), mempool(&net, 1)), (0, 1));
     net.sim.run_for(300 * SECOND);
-    let is_copy = |event: &&NodeEvent| event.node == 0 && matches!(event.event, Event::Dropped { .. });
-    let times: Vec<_> = net.events.lock().unwrap().iter().filter(is_copy).map(|event| event.at).collect();
+    let is_announcement = |event: &&NodeEvent| matches!(event.event, Event::Relayed { id, .. } if id.0 == payment.id().0);
+    let times: Vec<_> = net.events.lock().unwrap().iter().filter(is_announcement).map(|event| event.at).collect();
     let gaps: Vec<_> = times.windows(2).map(|pair| pair[1].since(pair[0]).as_secs()).collect();
     assert!(gaps.len() >= 3 && gaps.is_sorted_by(|one, next| one < next), "{gaps:?}");
 

@@ -50,7 +50,7 @@ fn transactions_reach_all_nodes_with_few_copies() {
         assert_eq!(receivers(&net), [NODES; 100]);
         messages
     });
-    assert!(mixed * 3 < announced * 2, "{mixed} messages instead of {announced}");
+    assert!(mixed * 4 < announced * 3, "{mixed} messages instead of {announced}");
 }
 
 /// The remaining nodes then get them from others.

@@ -8,7 +8,7 @@ use crate::values::toml_errors::{Diagnostic, Span};
 use crate::values::{Overlap, Selection, exact, format};
 use rumormill_node::link::MILLION;
 use rumormill_node::proto::Config;
-use rumormill_node::proto::limits::PUBLISH_RATE;
+use rumormill_node::proto::limits::{PUBLISH_RATE, publish_cost};
 use std::time::Duration;
 
 /// Whether shares in parts per million add up to 100%, apart from the rounding of each to a whole percentage.
@@ -90,7 +90,7 @@ impl Reader<'_, '_> {
             let label = format!("`max_fee` is {}", format::coins(traffic.max_fee));
             self.mistake(value_span(table, "min_fee"), "`min_fee` is more than `max_fee`", label);
         }
-        let most = PUBLISH_RATE as f64 / (1 + traffic.message_size / 1_024) as f64;
+        let most = PUBLISH_RATE as f64 / publish_cost(traffic.message_size as usize) as f64;
         if traffic.messages_per_second > most {
             let what = format!("nodes pass on at most {most:.0} messages of this size per second");
             self.mistake(value_span(table, "messages_per_second"), what, "use fewer messages, or smaller ones");

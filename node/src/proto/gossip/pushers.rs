@@ -7,18 +7,17 @@
 //!
 //! - It estimates each peer's *share* of first deliveries, and deducts a handicap for its round-trip time.
 //! - It invites the best peers to push. It declines any other, but only once that sends a duplicate.
-//! - If it has to fetch an item, the sender may be its only link to a part of the network. One such *rescuer* keeps a place for as
-//!   long as it's sometimes first, however far away it is.
+//! - An item that had to be fetched counts several times, because its sender may be the only link to a part of the network.
 //! - A peer that doesn't push can't prove itself, so its share drifts toward [`ASSUMED_SHARE`]. It therefore gets a turn whenever
 //!   a chosen peer does worse than that.
 
-use super::context::Context;
-use super::limits::{FULL_LINKS, LATE_ANNOUNCEMENT};
-use super::peer_data::{Asked, PushLink};
-use super::peers::{Peer, Peers};
-use super::{ConnectionId, Time};
+use crate::proto::context::Context;
+use crate::proto::feed::Feed;
+use crate::proto::limits::FULL_LINKS;
+use crate::proto::peer_data::{Asked, PushLink};
+use crate::proto::peers::{Peer, Peers};
+use crate::proto::{ConnectionId, Time};
 use crate::util::id_prefix;
-use crate::wire::{Capabilities, Message};
 use std::time::Duration;
 
 /// The shares are updated after this many new items.
@@ -32,6 +31,8 @@ const WHOLE_SHARE: u64 = 1_000_000;
 const ASSUMED_SHARE: u64 = WHOLE_SHARE / 5;
 /// What a typical round trip costs a peer in the ranking. Near peers are likely to be first, so they are tried before the others.
 const DISTANCE_SHARE: u64 = WHOLE_SHARE / 4;
+/// How many first deliveries a fetched item is worth.
+const FETCHED_WEIGHT: u64 = 4;
 /// Differences between shorter round trips are mostly noise.
 const SHORT_TRIP: Duration = Duration::from_millis(20);
 /// Roughly how many rounds a share is remembered after the peer has stopped pushing.
@@ -40,54 +41,38 @@ const MEMORY_ROUNDS: u64 = 32;
 /// A declined peer that still sends this many duplicates in a round is declined again. A request may have crossed the first message.
 const REMINDER_DUPLICATES: u64 = ROUND_ITEMS / 2;
 
-/// A kind of item. Each has its own pushers, because it starts at other nodes.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Feed {
-    Transactions,
-    Published,
+/// How a new item has come from a peer.
+#[derive(Clone, Copy)]
+pub(in crate::proto) enum Arrival {
+    /// It started at the peer, which pushes its own items to everyone.
+    Own,
+    Pushed,
+    /// All pushers have missed it.
+    Fetched,
 }
 
-/// How a new item reaches a peer.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Route {
-    InFull,
-    Id,
-    /// Its id, unless the peer has announced it by then.
-    LateId,
-}
-
-/// Which peers get an item in full.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Audience {
-    /// For an item that starts here, which no peer can have yet.
-    All,
-    /// Those that haven't declined.
-    Willing,
-}
-
-impl Feed {
-    pub(super) fn route(self, peer: &Peer, audience: Audience, now: Time) -> Route {
-        let has_declined = audience == Audience::Willing && self.link(peer).announce_only;
-
-        // More bytes would only delay a slow peer, and the end of a dead connection.
-        if has_declined || peer.ping.is_overdue(now, LATE_ANNOUNCEMENT) {
-            Route::LateId
-        } else if peer.probes.is_congested(now) || !self.is_pushed_by(peer) {
-            Route::Id
+impl Arrival {
+    pub(in crate::proto) fn new(was_requested: bool, is_its_own: bool) -> Self {
+        if was_requested {
+            Self::Fetched
+        } else if is_its_own {
+            Self::Own
         } else {
-            Route::InFull
+            Self::Pushed
         }
     }
 
-    /// Whether the peer takes part in pushing at all.
-    fn is_pushed_by(self, peer: &Peer) -> bool {
-        let capability = match self {
-            Self::Transactions => Capabilities::ANNOUNCE_ONLY,
-            Self::Published => Capabilities::PROTOCOLS,
-        };
-        peer.is_ready() && peer.capabilities.has(capability)
+    /// How many first deliveries the item counts as.
+    fn weight(self) -> u64 {
+        match self {
+            Self::Own => 0,
+            Self::Pushed => 1,
+            Self::Fetched => FETCHED_WEIGHT,
+        }
     }
+}
 
+impl Feed {
     /// Whether this node can count on the peer to push.
     fn is_expected_from(self, peer: &Peer) -> bool {
         match self.link(peer).asked {
@@ -97,39 +82,10 @@ impl Feed {
             Asked::Nothing => self == Self::Transactions,
         }
     }
-
-    fn link(self, peer: &Peer) -> &PushLink {
-        match self {
-            Self::Transactions => &peer.relay.push,
-            Self::Published => &peer.published,
-        }
-    }
-
-    fn link_mut(self, peer: &mut Peer) -> &mut PushLink {
-        match self {
-            Self::Transactions => &mut peer.relay.push,
-            Self::Published => &mut peer.published,
-        }
-    }
-
-    /// A request for nothing makes a peer of any version push again.
-    fn invitation(self) -> Message {
-        match self {
-            Self::Transactions => Message::GetData { ids: Vec::new() },
-            Self::Published => Message::GetPublished { ids: Vec::new() },
-        }
-    }
-
-    fn refusal(self) -> Message {
-        match self {
-            Self::Transactions => Message::AnnounceOnly,
-            Self::Published => Message::Prune,
-        }
-    }
 }
 
 /// Chooses the peers that push one feed to this node.
-pub(super) struct Pushers {
+pub(in crate::proto) struct Pushers {
     feed: Feed,
     /// When the current round began. `None` until an item arrives, so that an unused feed causes no traffic.
     round_start: Option<Time>,
@@ -137,20 +93,18 @@ pub(super) struct Pushers {
     items: u64,
     /// Whether at most one peer passed on anything new in the last round. One standby is enough for it.
     has_one_source: bool,
-    /// A peer that had an item which all pushers missed.
-    rescuer: Option<ConnectionId>,
 }
 
 impl Pushers {
     pub(super) fn new(feed: Feed) -> Self {
-        Self { feed, round_start: None, items: 0, has_one_source: false, rescuer: None }
+        Self { feed, round_start: None, items: 0, has_one_source: false }
     }
 
-    /// A peer was the first to deliver an item. Its own items don't count for it, because it pushes those to everyone.
-    pub(super) fn on_first(&mut self, cx: &mut Context, peers: &mut Peers, from: ConnectionId, is_its_own: bool) {
+    /// A peer was the first to deliver an item.
+    pub(in crate::proto) fn on_first(&mut self, cx: &mut Context, peers: &mut Peers, from: ConnectionId, arrival: Arrival) {
         self.items += 1;
-        if !is_its_own && let Some(peer) = peers.get_mut(&from) {
-            self.feed.link_mut(peer).firsts += 1;
+        if let Some(peer) = peers.get_mut(&from) {
+            self.feed.link_mut(peer).firsts += arrival.weight();
         }
 
         if let Some(start) = self.round_start {
@@ -163,16 +117,8 @@ impl Pushers {
         self.invite_best(cx, peers);
     }
 
-    /// A new item had to be fetched from a peer.
-    pub(super) fn on_fetched(&mut self, cx: &mut Context, peers: &mut Peers, from: ConnectionId) {
-        if self.rescuer.is_none_or(|rescuer| peers.get(&rescuer).is_none()) {
-            self.rescuer = Some(from);
-        }
-        self.invite_best(cx, peers);
-    }
-
     /// A peer has passed on what this node had already.
-    pub(super) fn on_duplicate(&self, cx: &mut Context, peers: &mut Peers, from: ConnectionId) {
+    pub(in crate::proto) fn on_duplicate(&self, cx: &mut Context, peers: &mut Peers, from: ConnectionId) {
         let Some(peer) = peers.get_mut(&from) else { return };
         let link = self.feed.link_mut(peer);
         if link.asked == Asked::ToAnnounce {
@@ -190,7 +136,7 @@ impl Pushers {
     }
 
     /// The node has no use for a peer's items for now. The next item that it accepts brings its pushers back.
-    pub(super) fn suspend(&mut self, cx: &mut Context, peers: &mut Peers, from: ConnectionId) {
+    pub(in crate::proto) fn suspend(&mut self, cx: &mut Context, peers: &mut Peers, from: ConnectionId) {
         self.round_start = None;
         self.decline(cx, peers, from);
     }
@@ -211,7 +157,7 @@ impl Pushers {
     }
 
     /// Asks a peer to announce its items instead of pushing them.
-    pub(super) fn decline(&self, cx: &mut Context, peers: &mut Peers, connection: ConnectionId) {
+    pub(in crate::proto) fn decline(&self, cx: &mut Context, peers: &mut Peers, connection: ConnectionId) {
         let Some(peer) = peers.get_mut(&connection) else { return };
         if self.feed.is_pushed_by(peer) && self.feed.link(peer).asked != Asked::ToAnnounce {
             self.feed.link_mut(peer).asked = Asked::ToAnnounce;
@@ -224,19 +170,17 @@ impl Pushers {
         let typical_trip = peers.typical_round_trip();
         let mut best = [None; FULL_LINKS];
         for (connection, peer) in peers.iter().filter(|(_, peer)| self.feed.is_pushed_by(peer)) {
-            let is_rescuer = self.rescuer == Some(*connection);
-            let mut candidate = Some((is_rescuer, self.rank(cx, peer, typical_trip), *connection));
+            let mut candidate = Some((self.rank(cx, peer, typical_trip), *connection));
             for place in &mut best {
                 if candidate > *place {
                     std::mem::swap(place, &mut candidate);
                 }
             }
         }
-        // A transaction that starts elsewhere would wait for seconds if both missed it.
-        if self.has_one_source && self.feed == Feed::Published {
+        if self.has_one_source {
             best[FULL_LINKS - 1] = None;
         }
-        best.map(|place| place.map(|(.., connection)| connection))
+        best.map(|place| place.map(|(_, connection)| connection))
     }
 
     /// Greater is better.
@@ -258,10 +202,6 @@ impl Pushers {
 
     fn end_round(&mut self, peers: &mut Peers) {
         self.has_one_source = peers.values().filter(|peer| self.feed.link(peer).firsts > 0).count() <= 1;
-        let rescuer = self.rescuer.and_then(|rescuer| peers.get(&rescuer));
-        if rescuer.is_none_or(|peer| self.feed.link(peer).firsts == 0) {
-            self.rescuer = None;
-        }
 
         for (_, peer) in peers.iter_mut() {
             let was_pushing = self.feed.is_expected_from(peer);

@@ -1,0 +1,165 @@
+//! The items that have arrived recently, and the peers that have them.
+//!
+//! Items live in two generations. New ones go into the young one. When that is full or old, it replaces the old one. So an item is
+//! remembered for at least half of its `seen_time`, unless more than half of [`SEEN_IDS`] newer ones arrive.
+//!
+//! A generation numbers its items, and has one bit for each of them and each peer. So an entry takes about 30 bytes and no allocation,
+//! which matters when thousands of simulated nodes remember the same items.
+
+use crate::chain::Hash256;
+use crate::proto::limits::SEEN_IDS;
+use crate::proto::{ConnectionId, Time};
+use crate::small_map::SmallMap;
+use crate::util::id_prefix;
+#[allow(clippy::disallowed_types, reason = "see `Generation`")]
+use std::collections::HashMap;
+use std::time::Duration;
+
+/// For each peer, a bit for each number of an item.
+type Bits = SmallMap<ConnectionId, Vec<u64>>;
+
+/// Items that have arrived. They are not requested again, whether they were valid or not.
+#[derive(Default)]
+#[allow(clippy::disallowed_types, reason = "never iterated")]
+struct Generation {
+    /// The number of each item, by its [`id_prefix`]. The map is never iterated, so its order has no effect.
+    numbers: HashMap<u64, usize>,
+    /// Numbers are not reused when their items are forgotten.
+    next_number: usize,
+    holders: Bits,
+}
+
+/// The peers that have an item, or have been told about it.
+pub(in crate::proto) struct Holders<'a> {
+    bits: &'a mut Bits,
+    word: usize,
+    mask: u64,
+}
+
+impl<'a> Holders<'a> {
+    fn new(bits: &'a mut Bits, number: usize) -> Self {
+        Self { bits, word: number / 64, mask: 1 << (number % 64) }
+    }
+
+    pub(super) fn contains(&self, connection: ConnectionId) -> bool {
+        self.bits.get(&connection).and_then(|words| words.get(self.word)).is_some_and(|word| word & self.mask != 0)
+    }
+
+    /// Returns whether the peer is a new holder.
+    pub(in crate::proto) fn add(&mut self, connection: ConnectionId) -> bool {
+        let words = self.bits.get_or_default(connection);
+        words.resize(words.len().max(self.word + 1), 0);
+        let is_new = words[self.word] & self.mask == 0;
+        words[self.word] |= self.mask;
+        is_new
+    }
+}
+
+pub(in crate::proto) struct Inventory {
+    young: Generation,
+    old: Generation,
+    since: Time,
+    seen_time: Duration,
+}
+
+impl Inventory {
+    pub(super) fn new(seen_time: Duration, now: Time) -> Self {
+        Self { young: Generation::default(), old: Generation::default(), since: now, seen_time }
+    }
+
+    /// The peers that have an item; `None` if it is unknown.
+    pub(in crate::proto) fn holders(&mut self, id: &Hash256) -> Option<Holders<'_>> {
+        [&mut self.young, &mut self.old].into_iter().find_map(|generation| {
+            let number = *generation.numbers.get(&id_prefix(&id.0))?;
+            Some(Holders::new(&mut generation.holders, number))
+        })
+    }
+
+    /// The peers that have an item, which counts as arrived from now on.
+    pub(in crate::proto) fn entry(&mut self, id: &Hash256, now: Time) -> Holders<'_> {
+        // First, so that the entry is not split between generations.
+        self.rotate(now);
+        let Self { young, old, .. } = self;
+        let key = id_prefix(&id.0);
+        if let Some(number) = old.numbers.get(&key) {
+            return Holders::new(&mut old.holders, *number);
+        }
+        let number = *young.numbers.entry(key).or_insert(young.next_number);
+        young.next_number = young.next_number.max(number + 1);
+        Holders::new(&mut young.holders, number)
+    }
+
+    pub(super) fn len(&self) -> usize {
+        self.young.numbers.len() + self.old.numbers.len()
+    }
+
+    /// Drops an entry, so that the item can be requested again.
+    pub(in crate::proto) fn forget(&mut self, id: &Hash256) {
+        self.young.numbers.remove(&id_prefix(&id.0));
+        self.old.numbers.remove(&id_prefix(&id.0));
+    }
+
+    /// Forgets which items the peer of a closed connection has.
+    pub(super) fn forget_holder(&mut self, connection: ConnectionId) {
+        self.young.holders.remove(&connection);
+        self.old.holders.remove(&connection);
+    }
+
+    /// Drops the old generation if the young one is full or old.
+    pub(in crate::proto) fn rotate(&mut self, now: Time) {
+        if self.young.next_number >= SEEN_IDS / 2 || now.since(self.since) > self.seen_time / 2 {
+            self.old = std::mem::take(&mut self.young);
+            self.since = now;
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::proto::limits::SEEN_TIME;
+
+    fn id(n: u32) -> Hash256 {
+        let mut bytes = [0; 32];
+        bytes[..4].copy_from_slice(&n.to_be_bytes());
+        Hash256(bytes)
+    }
+
+    #[test]
+    fn size_is_limited() {
+        let mut inventory = Inventory::new(SEEN_TIME, Time(0));
+        for n in 0..3 * SEEN_IDS as u32 {
+            inventory.entry(&id(n), Time(0));
+            assert!(inventory.len() <= SEEN_IDS);
+        }
+        assert!(inventory.holders(&id(2 * SEEN_IDS as u32)).is_some());
+        assert!(inventory.holders(&id(2 * SEEN_IDS as u32 - 1)).is_none(), "dropped after two rotations");
+    }
+
+    #[test]
+    fn entries_expire() {
+        for seen_time in [Duration::from_secs(2), SEEN_TIME] {
+            let mut inventory = Inventory::new(seen_time, Time(0));
+            inventory.entry(&id(1), Time(0));
+            let later = Time(0) + seen_time + Duration::from_secs(1);
+            inventory.entry(&id(2), later);
+            assert!(inventory.holders(&id(1)).is_some(), "kept for one rotation");
+            inventory.entry(&id(3), later + seen_time / 2);
+            assert!(inventory.holders(&id(1)).is_some(), "the generation is not old yet");
+            inventory.entry(&id(4), later + seen_time);
+            assert!(inventory.holders(&id(1)).is_none());
+        }
+    }
+
+    #[test]
+    fn holder_is_added_once_to_each_item_until_its_connection_closes() {
+        let mut inventory = Inventory::new(SEEN_TIME, Time(0));
+        let mut add = |number, peer| inventory.entry(&id(number), Time(0)).add(ConnectionId(peer));
+        assert!((0..200).all(|number| add(number, 1) && !add(number, 1) && add(number, 2)));
+        inventory.forget_holder(ConnectionId(1));
+        assert_eq!(inventory.young.holders.keys().collect::<Vec<_>>(), [&ConnectionId(2)]);
+        // It does not inherit the holders of its earlier entry.
+        inventory.forget(&id(199));
+        assert!(inventory.entry(&id(199), Time(0)).add(ConnectionId(2)));
+    }
+}

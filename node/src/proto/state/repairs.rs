@@ -1,0 +1,71 @@
+//! Repairs what gossip has lost, within the budget of `peers::repairs`.
+
+use super::State;
+use crate::proto::limits::MAINTENANCE;
+use crate::proto::timers::Timer;
+use crate::proto::{ConnectionId, Time};
+use crate::wire::Message;
+
+impl State {
+    /// Starts the repairs that are due. Polls and announcements get their turn together, so that neither can starve the other.
+    pub(super) fn repair(&mut self) {
+        self.fetch_missed_transactions();
+        self.repeat_announcements();
+        if self.has_repeats() {
+            self.set_repair_timer();
+        }
+    }
+
+    /// Polls a peer if one is due, unless the node leaves transactions for later.
+    fn fetch_missed_transactions(&mut self) {
+        let Self { cx, peers, relay, sync, .. } = self;
+        if sync.is_catching_up() {
+            return;
+        }
+
+        if !relay.missed_transactions {
+            relay.poll_due(cx, peers);
+        } else if let Some(tip) = sync.ledger.header(&sync.ledger.tip().id) {
+            relay.resume_transactions(cx, peers, tip);
+        }
+    }
+
+    fn has_repeats(&self) -> bool {
+        self.relay.gossip.has_repeats() || self.protocols.gossip().has_repeats()
+    }
+
+    fn repeat_announcements(&mut self) {
+        if !self.has_repeats() {
+            return;
+        }
+
+        let Self { cx, peers, relay, protocols, .. } = self;
+        for connection in peers.in_repair_order(cx.now) {
+            if !peers.has_repair_budget(cx.now) {
+                return;
+            }
+            relay.gossip.send_repeats(cx, peers, connection);
+            protocols.gossip_mut().send_repeats(cx, peers, connection);
+        }
+    }
+
+    /// Sets the timer for the next whole second, so that any number of calls set it once.
+    fn set_repair_timer(&mut self) {
+        let interval = MAINTENANCE.as_micros() as u64;
+        self.cx.timers.set(Time((self.cx.now.0 / interval + 1) * interval), Timer::Repair);
+    }
+
+    /// An outbox has dropped a message. Whatever it announced, contained or requested gets another chance.
+    pub(super) fn note_dropped(&mut self, connection: ConnectionId, message: &Message) {
+        let Self { cx, peers, relay, protocols, mempool, .. } = self;
+        if !peers.get(&connection).is_some_and(|peer| peer.is_ready()) {
+            return;
+        }
+
+        relay.on_dropped(cx, peers, mempool, connection, message);
+        protocols.on_dropped(cx, peers, connection, message);
+        if self.has_repeats() {
+            self.set_repair_timer();
+        }
+    }
+}
