@@ -107,7 +107,7 @@ impl Synchronizer {
             match self.end_headers_request(peer, headers.len(), cx.now) {
                 Asked::Nothing => return peers.penalize(cx, connection, Misbehavior::LateAnswer),
                 Asked::Probe => return self.on_probed(cx, peers, connection, headers),
-                Asked::Check if headers.is_empty() => return,
+                Asked::Check if headers.iter().all(|header| self.has_only_advanced(header)) => return,
                 Asked::Check => return self.on_unknown_chain(cx, peers, connection, None),
                 Asked::Headers => Occasion::Answer,
             }

@@ -1,7 +1,7 @@
 //! Asks peers whether their tips are where the node thinks, which repairs any loss of a block's announcement.
 //!
-//! A *check* requests one header after the block that should be the peer's tip. If the answer has one, the peer is asked for its
-//! headers as after any announcement, so its chain still counts only once it's proven. Each pong decides whether a check is due:
+//! A *check* requests one header after the block that should be the peer's tip. If the answer has a new one, the peer is asked for
+//! its headers as after any announcement, so its chain still counts only once it's proven. Each pong decides whether a check is due:
 //!
 //! | The height in the pong | Check |
 //! |---|---|
@@ -12,13 +12,13 @@
 //! Nothing waits for the answer, and a peer that sends none isn't penalized.
 
 use super::Synchronizer;
-use crate::chain::BlockId;
+use crate::chain::{BlockId, Header};
 use crate::proto::context::Context;
 use crate::proto::limits::{STALLED_BLOCK_TIMES, TIP_CHECK};
 use crate::proto::peer_data::Side;
 use crate::proto::peers::{Peer, Peers};
 use crate::proto::{ConnectionId, Time};
-use crate::wire::{Capabilities, Message};
+use crate::wire::{Capabilities, Message, encoded_len};
 use std::time::Duration;
 
 impl Synchronizer {
@@ -63,7 +63,14 @@ impl Synchronizer {
         } else {
             Message::GetHeaders { locator: self.ledger.locator(&tip) }
         };
+        peers.charge_tip_check(encoded_len(&message) + Header::SIZE, cx.now);
         peers.send_routine(cx, connection, message);
+    }
+
+    /// Whether a header in the answer to a check only shows that the peer has moved along the main chain since its pong. A peer that
+    /// lacks the checked block answers with its first header, so that one proves nothing.
+    pub(super) fn has_only_advanced(&self, header: &Header) -> bool {
+        header.height > 1 && self.ledger.at_height(header.height) == Some(header.id())
     }
 
     /// Whether the node is busy with a download, or is going to ask the peer for its headers anyway.

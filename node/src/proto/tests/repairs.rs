@@ -160,6 +160,23 @@ fn answer_after_an_ignored_check_is_not_penalized() {
     assert_eq!(test.reputation(1), 0);
 }
 
+/// A newcomer's line is full of blocks, so a request for its headers would time out.
+#[test]
+fn check_that_shows_a_block_of_the_main_chain_leads_to_no_request() {
+    for (height, requests) in [(1, 1), (2, 0)] {
+        let mut test = connected();
+        let blocks = chain_of(&test, 3);
+        for block in &blocks {
+            test.receive(1, Message::NewBlock { block: Arc::clone(block) });
+        }
+        let peer = QuietPeer::default();
+        assert_eq!(peer.count(&mut test, MessageKind::GetHeadersUntil, 70 * SECOND), 1);
+
+        test.receive(1, headers(&blocks[height - 1..height], true));
+        assert_eq!(peer.count(&mut test, MessageKind::GetHeaders, SECOND), requests, "height {height}");
+    }
+}
+
 #[test]
 fn polls_do_not_revive_an_expired_payment() {
     let mut test = connected();
