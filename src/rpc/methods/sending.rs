@@ -14,11 +14,14 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
+const PUBLISH: &str = "Publishes a message to every node that runs a protocol. After a burst of 500 messages, calls wait so that the node \
+publishes 250 a second, which is what its peers accept. Each full KiB of data counts as another message.";
+
 const DELIVER: &str = "Sends a message to some or all peers, and waits for their receipts. It tries up to three times, but no peer gets \
 the message twice.";
 
 pub(super) fn add(methods: &mut Registry) {
-    methods.add_direct("net_publish", Write, "Publishes a message to every node that runs a protocol.", publish);
+    methods.add_direct("net_publish", Write, PUBLISH, publish);
     methods.add_direct("net_broadcast", Write, "Publishes a message as `net_publish` does, and returns its id.", broadcast);
     methods.add_direct("net_send", Write, "Sends a protocol's message to one connected peer.", send);
     methods.add_direct("net_deliver", Write, DELIVER, deliver);
@@ -71,19 +74,21 @@ fn decode(text: &str) -> Result<Vec<u8>, RpcError> {
     Ok(data)
 }
 
-impl Publication {
-    fn command(&self) -> Result<Command, RpcError> {
-        Ok(Command::Publish { topic: self.protocol.clone(), kind: self.kind.clone(), data: decode(&self.data)? })
-    }
+/// Returns the command that publishes the message, once the node's peers would accept it.
+async fn paced_command(call: &Call<Publication>) -> Result<Command, RpcError> {
+    let Publication { protocol, kind, data } = &call.parameters;
+    let data = decode(data)?;
+    call.client()?.pace_publishing(data.len()).await;
+    Ok(Command::Publish { topic: protocol.clone(), kind: kind.clone(), data })
 }
 
 async fn publish(call: Call<Publication>) -> Result<bool, RpcError> {
-    call.execute(call.parameters.command()?).await?;
+    call.execute(paced_command(&call).await?).await?;
     Ok(true)
 }
 
 async fn broadcast(call: Call<Publication>) -> Result<String, RpcError> {
-    let command = call.parameters.command()?;
+    let command = paced_command(&call).await?;
     let Some(id) = call.client()?.originate(command.clone()).await? else {
         return Err(RpcError::Parameters(format!("protocol and kind are limited to {MAX_TEXT} bytes each")));
     };

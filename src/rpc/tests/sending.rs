@@ -1,8 +1,9 @@
-//! Messages with receipts.
+//! Messages that are sent with or without receipts, or published.
 
 use super::*;
 use rumormill_node::proto::Event;
-use rumormill_node::wire::limits::MAX_TEXT;
+use rumormill_node::proto::limits::{PUBLISH_BURST, PUBLISH_RATE, publish_cost};
+use rumormill_node::wire::limits::{MAX_DATA, MAX_TEXT};
 
 /// A node that has connected to the server's.
 pub(super) async fn peer_of(server: &Server) -> Node {
@@ -96,4 +97,32 @@ async fn broadcast_returns_the_id_under_which_the_message_spreads() {
             return assert_eq!(sent, Some(id));
         }
     }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn burst_is_published_at_the_rate_that_peers_accept_despite_a_frozen_peer() {
+    let server = Server::start_with(patient()).await;
+    let client = server.client().await;
+    let message = json!({ "protocol": "chat", "kind": "line", "data": "a".repeat(MAX_DATA) });
+    assert_eq!(client.call::<Value>("net_publish", message.clone()).await.unwrap(), true, "without peers");
+
+    let frozen = peer_of(&server).await;
+    frozen.set_paused(true);
+    let reader = peer_of(&server).await;
+    let mut events = reader.events();
+
+    let count = PUBLISH_BURST / publish_cost(MAX_DATA);
+    let start = tokio::time::Instant::now();
+    for _ in 0..count {
+        client.call::<Value>("net_publish", message.clone()).await.unwrap();
+    }
+    let paced = count * publish_cost(MAX_DATA) - PUBLISH_BURST / 2;
+    assert!(start.elapsed() >= Duration::from_millis(1_000 * (paced - 1) / PUBLISH_RATE));
+
+    let mut arrived = 0;
+    while arrived < count {
+        let event = tokio::time::timeout(TIMEOUT, events.next()).await.unwrap().unwrap();
+        arrived += u64::from(matches!(event, Event::Published { .. }));
+    }
+    server.stop().await;
 }

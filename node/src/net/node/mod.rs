@@ -2,6 +2,7 @@
 //!
 //! A [`Node`] sends commands and requests to the node's task, and stops it. [`Events`] receives what happens in the node.
 
+mod publish_pace;
 mod simulated;
 
 pub use simulated::SimulatedClients;
@@ -17,6 +18,7 @@ use crate::capture::{Entry, Query};
 use crate::chain::{Account, AccountId, Block, BlockId, ChainSpec, Hash256, NodeId, Tip, Transaction, TxId};
 use crate::link::LinkConditions;
 use crate::proto::{Command, Delivery, DeliveryResult, Event, EventSink, NodeEvent, Order, State, SubmitError, Time};
+use publish_pace::PublishPace;
 use std::net::SocketAddr;
 use std::ops::Deref;
 use std::sync::Arc;
@@ -74,6 +76,7 @@ pub struct Node {
 pub struct NodeClient {
     id: NodeId,
     target: Target,
+    publish_pace: Arc<PublishPace>,
 }
 
 /// Where the requests of a client go.
@@ -222,7 +225,7 @@ impl Node {
 
 impl NodeClient {
     pub(super) fn of_task(id: NodeId, requests: &mpsc::UnboundedSender<Request>) -> Self {
-        Self { id, target: Target::Task(requests.downgrade()) }
+        Self { id, target: Target::Task(requests.downgrade()), publish_pace: Arc::default() }
     }
 
     /// Whether the node runs in a simulation; see [`SimulatedClients`].
@@ -372,6 +375,12 @@ impl NodeClient {
     #[doc(hidden)]
     pub async fn originate(&self, command: Command) -> Result<Option<Hash256>, RequestError> {
         Ok(self.request(|reply| Request::Originate(command, reply)).await??)
+    }
+
+    /// Waits until peers would accept another published message with this many bytes of data. All clones of a client share that rate.
+    #[doc(hidden)]
+    pub async fn pace_publishing(&self, bytes: usize) {
+        self.publish_pace.wait(bytes).await;
     }
 
     /// Runs a function on the node's state. The node waits for it, so it should be fast.

@@ -24,7 +24,7 @@ impl Default for SimulatedClients {
 impl SimulatedClients {
     /// Creates a client for the node with this index and id.
     pub fn client(&self, index: usize, id: NodeId) -> NodeClient {
-        NodeClient { id, target: Target::Simulation(index, self.sender.clone()) }
+        NodeClient { id, target: Target::Simulation(index, self.sender.clone()), publish_pace: Default::default() }
     }
 
     /// Answers the requests that have arrived. Those for a node that does not run fail with [`RequestError::Stopped`].
