@@ -17,9 +17,9 @@ const CALM_AFTER_CHAOS: &str = "expect = [{ what = 'connected', at_least = 2, fr
 /// These notice a change that alters what the nodes do, or when. If yours is meant to, pin the new hashes in the same commit.
 const TRACE_HASHES: [(&str, &str); 5] = [
     ("hello", "3b972b0a6f014dcaf6b2fd34616ce26ba7bede60e82a179d121a25e3f992edb0"),
-    ("partition-heal", "8c17dfe1c699a3d91d2fb485f427fd62b50e89f124b5e46126f2f270a33b0472"),
-    ("double-spend", "92f61297fbf7fa80583161cfe5c1ded7b7d4b5f2b5fdd6c92bd24364cc2c5645"),
-    ("churn", "17ce122046f143ef493e17ab32b5ee68e36bf7298a8f41b3715a2903b331baab"),
+    ("partition-heal", "7400eb6d2cb135089615bd0f645320e4beee2787aa0532a2a0f369d5e65bc15d"),
+    ("double-spend", "d19af73404ebeea04c7f93e43ce579f0a956c60cfa91961da61234aa3c44a046"),
+    ("churn", "418544ad39721db7f30c90c54caa75263bbc3e8a8fe7d69b3d59e8beec27d049"),
     ("chaos", "3fb0bec57da6be5f5ebf55838adb833fc26abae7f2146c32d4b2ed6d29db00d2"),
 ];
 
