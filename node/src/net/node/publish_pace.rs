@@ -3,6 +3,7 @@
 use crate::proto::Time;
 use crate::proto::limits::{PUBLISH_BURST, PUBLISH_RATE, publish_cost};
 use crate::util::{Rate, TokenBucket};
+use std::panic::RefUnwindSafe;
 use std::time::Duration;
 use tokio::sync::Mutex;
 use tokio::time::{Instant, sleep};
@@ -17,6 +18,9 @@ pub(super) struct PublishPace {
     /// Callers get the lock in the order of their calls, so their messages stay in order.
     budget: Mutex<TokenBucket>,
 }
+
+// Programs may rely on `Node` being unwind safe. That holds, because a panic can't leave the bucket in an invalid state.
+impl RefUnwindSafe for PublishPace {}
 
 impl Default for PublishPace {
     fn default() -> Self {
