@@ -3,6 +3,7 @@
 use super::*;
 use crate::link::LinkConditions;
 use crate::net::connection_handle::Uplink;
+use crate::net::limits::TURN_DELAY;
 use crate::proto::Bandwidth;
 use crate::wire::{Capabilities, encoded_len};
 
@@ -103,4 +104,28 @@ async fn floods_of_low_priority_take_turns_beside_a_download() {
         rates.push(link.await.unwrap());
     }
     assert!(rates.iter().all(|rate| *rate > 0.01 * RATE as f64), "{rates:?}");
+}
+
+/// A connection's task sleeps after a refusal, and only its timer wakes it.
+#[tokio::test(start_paused = true)]
+async fn refused_connection_gets_a_timer_even_if_its_turn_has_come_since() {
+    let uplink = uplink(RATE);
+    let [ahead, behind] =
+        [0, 1].map(|seed| ConnectionHandle::new(Arc::default(), Arc::clone(&uplink), LinkConditions::default(), seed));
+    let send = |handle: &ConnectionHandle, now| handle.pop_frames(now, 1, &mut VecDeque::new());
+
+    let start = Instant::now() + Duration::from_secs(1);
+    behind.push(&vec![0; 10_000].into(), Normal, start).unwrap();
+    assert!(send(&behind, start));
+    for handle in [&ahead, &behind] {
+        handle.push(&vec![0; 10].into(), Normal, start).unwrap();
+        assert!(!send(handle, start), "the uplink is busy");
+    }
+
+    let now = ahead.next_send(start).unwrap() + TURN_DELAY / 2;
+    assert!(!send(&behind, now), "the other connection has waited longer");
+    assert!(send(&ahead, now));
+
+    let timer = behind.next_send(now).expect("the frame would wait forever");
+    assert!(send(&behind, timer));
 }
