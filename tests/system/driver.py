@@ -23,6 +23,8 @@ FIND_ON_CANVAS = """
     const { left, top } = document.getElementById("screen").getBoundingClientRect();
     return cell && [left + (cell.x + cell.width) / devicePixelRatio, top + (cell.y + cell.height / 2) / devicePixelRatio];
 """
+# After a change of the layout, the canvas keeps its old picture until the browser's next frame resizes and clears it.
+FINISH_FRAME = "return new Promise((resolve) => requestAnimationFrame(() => setTimeout(resolve)))"
 
 
 class Browser:
@@ -74,8 +76,9 @@ class Browser:
 
     def point_at(self, part):
         """Clicks a text of the dashboard, as soon as it is shown."""
-        self.wait(lambda: self.run(FIND_ON_CANVAS, part), f"the dashboard does not show {part!r}")
-        self.tap("viewport", *map(round, self.run(FIND_ON_CANVAS, part)), "mouse")
+        self.run(FINISH_FRAME)
+        place = self.wait(lambda: self.run(FIND_ON_CANVAS, part), f"the dashboard does not show {part!r}")
+        self.tap("viewport", *map(round, place), "mouse")
 
     def shows(self, part):
         """Whether a text is on the canvas now."""
@@ -102,11 +105,12 @@ class Browser:
 
     def wait(self, condition, what, seconds=120):
         end = time.monotonic() + seconds
-        while not condition():
+        while not (result := condition()):
             if time.monotonic() > end:
                 log = self.call("POST", f"{self.session}/se/log", {"type": "browser"})
                 sys.exit(f"failed: {what}\nproblem: {self.text('problem')}\nresult: {self.text('result')}\n{self.text('text')}\n{log}")
             time.sleep(0.1)
+        return result
 
     def picture(self, path):
         open(path, "wb").write(base64.b64decode(self.call("GET", f"{self.session}/screenshot")))
