@@ -105,6 +105,8 @@ pub(crate) struct Condition {
     pub(crate) split: Option<Split>,
     /// A node that announces messages and never delivers them.
     pub(crate) withholder: Option<usize>,
+    /// Whether the uplinks are limited outside the program, so that nodes know neither their limit nor their backlog.
+    pub(crate) hides_uplink: bool,
 }
 
 impl Condition {
@@ -127,6 +129,7 @@ impl Condition {
             slow_nodes: None,
             split: None,
             withholder: None,
+            hides_uplink: false,
         }
     }
 
@@ -208,6 +211,7 @@ pub(crate) fn all(seed: u64) -> Vec<Condition> {
     rows.extend(downloads());
     rows.push(occasional_payer());
     rows.push(withheld_messages());
+    rows.extend(more_publishers(&mesh));
     rows
 }
 
@@ -316,4 +320,13 @@ fn withheld_messages() -> Condition {
     let graph = Graph::default().with_node(WITHHOLDER, ends.clone(), 10).with_node(HONEST_RELAY, ends, 20);
     let messages = Condition::messages("60 kB messages, a peer that never delivers", &graph, 60 * KB, seconds(30));
     Condition { withholder: Some(WITHHOLDER), ..messages.sent_by(PUBLISHER).lasting(minutes(30)) }
+}
+
+fn more_publishers(mesh: &Graph) -> Vec<Condition> {
+    let publisher = |name, bytes, mean_gap| Condition::messages(name, mesh, bytes, mean_gap).sent_by(0..1).with_uplink(MBIT);
+    vec![
+        publisher("one publisher at half of 1 Mbit/s", KB, per_second(60)).lasting(seconds(40)),
+        publisher("one publisher of 60 kB messages, 1 Mbit/s", 60 * KB, seconds(2)),
+        Condition { hides_uplink: true, ..publisher("one publisher, 1 Mbit/s at the router", KB, per_second(10)) },
+    ]
 }

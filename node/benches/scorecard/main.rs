@@ -1,4 +1,4 @@
-//! Gossip, block relay and downloads under thirty simulated conditions: `cargo bench --profile dev --bench scorecard`
+//! Gossip, block relay and downloads under many simulated conditions: `cargo bench --profile dev --bench scorecard`
 //!
 //! Times are virtual, so the table is the same on every machine. `docs/reference/performance.md` has the method
 //! and the approved table. Without arguments, the benchmark fails if its result differs from that table.
@@ -7,7 +7,8 @@
 //! |---|---|
 //! | `conditions` | what each row simulates |
 //! | `graph`, `traffic` | the links and the items that a seed draws |
-//! | `network`, `withholder` | builds the nodes; a peer that never delivers |
+//! | `network` | builds the nodes |
+//! | `withholder`, `unaware` | a peer that never delivers; a node that can't see its uplink |
 //! | `run`, `tally` | runs one row; follows its items through the events |
 //! | `floor` | the time that a row is compared with |
 //! | `table`, `approved` | formats the results; compares them with the manual |
@@ -21,6 +22,7 @@ mod run;
 mod table;
 mod tally;
 mod traffic;
+mod unaware;
 mod withholder;
 
 use conditions::Condition;

@@ -1,6 +1,7 @@
 //! Builds the simulation of a condition, with the settings that a preset would give its nodes.
 
 use crate::conditions::Condition;
+use crate::unaware::unaware;
 use crate::withholder::Withholder;
 use rumormill_node::chain::limits::{COIN, RETARGET_BLOCKS};
 use rumormill_node::chain::{AccountId, ChainSpec, KeyPair, SealKind};
@@ -43,7 +44,10 @@ pub(crate) fn start(condition: &Condition, seed: u64, events: EventSink) -> Netw
 
     for (node, keys) in keys.into_iter().enumerate() {
         let blocks = if node == 0 { condition.prepared_blocks } else { 0 };
-        sim.add_stopped(config(condition, node), keys, Box::new(store(&spec, blocks)));
+        sim.add_stopped(config(condition, node), keys.clone(), Box::new(store(&spec, blocks)));
+        if condition.hides_uplink {
+            sim.set_behavior(node, Some(unaware(config(condition, node), keys, seed + node as u64, sim.now())));
+        }
         sim.set_download_bandwidth(node, condition.downlink);
     }
     if let Some(node) = condition.withholder {

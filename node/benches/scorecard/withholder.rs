@@ -1,6 +1,6 @@
 //! A peer that announces published messages and never delivers them.
 
-use rumormill_node::proto::{ConnectionId, Input, NodeBehavior, Output, State, Time};
+use rumormill_node::proto::{Backlog, ConnectionId, Input, NodeBehavior, Output, State, Time};
 use rumormill_node::wire::Message;
 
 /// Behaves like an honest node, except that no published message leaves it.
@@ -26,6 +26,10 @@ impl NodeBehavior for Withholder {
 
     fn on_dropped(&mut self, now: Time, connection: ConnectionId, message: &Message) {
         NodeBehavior::on_dropped(&mut self.0, now, connection, message);
+    }
+
+    fn on_backlog(&mut self, now: Time, connection: ConnectionId, backlog: Backlog) {
+        NodeBehavior::on_backlog(&mut self.0, now, connection, backlog);
     }
 
     fn next_deadline(&self) -> Time {

@@ -6,7 +6,10 @@ use super::tap::Tap;
 use crate::capture::{Frame, Way};
 use crate::link::{LinkConditions, Packets, Shaper};
 use crate::proto::limits::SMALL_CHUNK;
-use crate::proto::{Bandwidth, CloseReason, Outbox, OutboxFull, OutboxStats, Pacer, Priority, ReceiveLimits, Time, is_reported};
+use crate::proto::{
+    Backlog, Bandwidth, CloseReason, Outbox, OutboxFull, OutboxStats, Pacer, Priority, ReceiveLimits, Time, is_reported,
+    is_request,
+};
 use crate::util::lock;
 use crate::wire::limits::{LENGTH_BYTES, MAX_CHUNK};
 use crate::wire::{Capabilities, Message, chunk_header};
@@ -35,12 +38,26 @@ struct SharedState {
     held_until: Time,
     /// When the connection last used the uplink for a frame that wasn't urgent.
     last_turn: Time,
+    backlog: BacklogReport,
     close: Option<CloseReason>,
     /// Link conditions that the task has not seen yet.
     new_conditions: Option<LinkConditions>,
     packets: Packets,
     /// Decides what becomes of datagrams, if the link has conditions.
     datagrams: Option<Box<Shaper>>,
+}
+
+/// What the node task knows about the backlog.
+#[derive(Default)]
+struct BacklogReport {
+    /// Whether the uplink has refused a frame in the connection task's current round.
+    is_refused_by_uplink: bool,
+    /// Whether the last round has left frames in the outbox for any other reason.
+    is_link_full: bool,
+    /// What the node task has last read.
+    taken: Backlog,
+    /// Whether the node task has been told to read it again.
+    is_signaled: bool,
 }
 
 /// Limits what a node sends to all peers together.
@@ -233,9 +250,13 @@ impl ConnectionHandle {
             return Ok(());
         }
 
+        let is_request = queued.message.as_deref().is_some_and(is_request);
         let is_next = state.outbox.next_turn(|_| false).is_none_or(|turn| priority < turn.paced_as);
         let bytes = queued.frame.len();
         state.outbox.push_and_report(queued, bytes, priority, self.time(now), on_dropped)?;
+        if is_request {
+            state.outbox.mark_request(priority);
+        }
         drop(state);
 
         // Otherwise the task is awake, or waits until it may send a frame that is at least as urgent.
@@ -264,7 +285,7 @@ impl ConnectionHandle {
     /// frames are moved in chunks if the peer supports that. Returns whether there were any.
     pub(super) fn pop_frames(&self, now: Instant, bytes: usize, into: &mut VecDeque<Bytes>) -> bool {
         let mut state = lock(&self.state);
-        let SharedState { outbox, pacer, held_until, last_turn, .. } = &mut *state;
+        let SharedState { outbox, pacer, held_until, last_turn, backlog, .. } = &mut *state;
         let mut total = self.uplink.bandwidth.total.map(|_| lock(&self.uplink.line));
         let time = self.time(now);
         let mut taken = 0;
@@ -277,6 +298,7 @@ impl ConnectionHandle {
             let ready = total.as_ref().map_or(link_ready, |total| total.ready(turn.paced_as, *last_turn).max(link_ready));
             if ready > time {
                 *held_until = ready;
+                backlog.is_refused_by_uplink = ready > link_ready;
                 if let Some(total) = &mut total
                     && takes_turns
                     && ready > link_ready
@@ -318,6 +340,35 @@ impl ConnectionHandle {
             into.push_back(data);
         }
         taken > 0
+    }
+
+    /// The connection's task has taken all the frames that it can for now. Returns whether it has to tell the node task of a change.
+    pub(super) fn update_backlog(&self) -> bool {
+        let mut state = lock(&self.state);
+        let SharedState { outbox, backlog, .. } = &mut *state;
+        let is_refused_by_uplink = std::mem::take(&mut backlog.is_refused_by_uplink);
+        backlog.is_link_full = !outbox.is_empty() && !is_refused_by_uplink;
+
+        let has_news = !backlog.is_signaled && outbox.backlog(backlog.is_link_full) != backlog.taken;
+        backlog.is_signaled |= has_news;
+        has_news
+    }
+
+    /// The node task has got the signal of [`Self::update_backlog`], so the next change needs another one.
+    pub(super) fn clear_backlog_signal(&self) {
+        lock(&self.state).backlog.is_signaled = false;
+    }
+
+    /// The backlog, if it has changed since the last call.
+    pub(super) fn take_backlog(&self) -> Option<Backlog> {
+        let mut state = lock(&self.state);
+        let backlog = state.outbox.backlog(state.backlog.is_link_full);
+        (std::mem::replace(&mut state.backlog.taken, backlog) != backlog).then_some(backlog)
+    }
+
+    /// Whether the node limits what it sends to all peers together.
+    pub(super) fn shares_limited_uplink(&self) -> bool {
+        self.uplink.bandwidth.total.is_some()
     }
 
     /// When the limited bandwidth allows the next frame, if one waits for that.

@@ -30,6 +30,8 @@ pub enum Item {
         address: SocketAddr,
         theirs: Transport,
     },
+    /// A connection's backlog has changed. Each connection has at most one of these in the queue.
+    Backlog(ConnectionId),
     Input(Input),
 }
 
@@ -98,7 +100,7 @@ impl Inbox {
         Ok(Some((input, Box::pin(permit))))
     }
 
-    /// Sends an item. Only items that a connection sends once need no permit.
+    /// Sends an item. Only items that a connection has one of at a time need no permit.
     ///
     /// # Errors
     /// [`DisconnectReason::ShuttingDown`] if the node task has ended.

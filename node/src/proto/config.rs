@@ -96,6 +96,18 @@ impl Config {
         let is_public_default = self.timing.announce == Timing::PUBLIC.announce && !self.has_explicit_delay;
         if is_public_default { Timing::LAB.announce } else { self.timing.announce }
     }
+
+    /// The bytes that the uplink sends in this time; [`usize::MAX`] without a limit.
+    pub(super) fn uplink_bytes(&self, time: Duration) -> usize {
+        let Some(rate) = self.bandwidth.total else { return usize::MAX };
+        usize::try_from(u128::from(rate).saturating_mul(time.as_micros()) / 1_000_000).unwrap_or(usize::MAX)
+    }
+
+    /// How long the uplink takes for these bytes; zero without a limit.
+    pub(super) fn upload_time(&self, bytes: usize) -> Duration {
+        let Some(rate) = self.bandwidth.total else { return Duration::ZERO };
+        Duration::from_micros((bytes as u64).saturating_mul(1_000_000) / rate.max(1))
+    }
 }
 
 /// The [limits](super::limits) that can be changed. Start from the default, and assign the fields that should differ.

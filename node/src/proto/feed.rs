@@ -10,6 +10,15 @@ pub(super) enum Feed {
     Published,
 }
 
+/// The two rounds of late announcements.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Stage {
+    /// After about two round trips, to the peers that probably lack an item.
+    Prompt,
+    /// After about [`LATE_ANNOUNCEMENT`](super::limits::LATE_ANNOUNCEMENT), to all others.
+    Final,
+}
+
 impl Feed {
     pub(super) fn announcement(self, ids: &[Hash256]) -> Message {
         match self {

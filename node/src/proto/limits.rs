@@ -20,6 +20,11 @@ pub const SMALL_CHUNK: usize = 16 << 10;
 /// millisecond.
 pub const SEND_BURST: Duration = Duration::from_micros(31_250);
 
+/// Gossip queues what a limited uplink sends in this time, and chooses the rest later. Enough to keep it busy between two reports.
+pub(super) const UPLINK_QUEUE: Duration = Duration::from_millis(15);
+/// A link is congested if items wait for longer than this on their way. One retransmission usually fits.
+pub(super) const LONGEST_QUEUE: Duration = Duration::from_millis(500);
+
 /// If a timer fires this late, this node itself did not run. Far above scheduling delays on a loaded machine.
 pub const OWN_PAUSE: Duration = Duration::from_secs(1);
 
@@ -503,8 +508,9 @@ pub const ANNOUNCE_BURST: u64 = 2_000;
 /// See [`ANNOUNCE_BURST`].
 #[deprecated(since = "0.1.6", note = "a node remembers the last `PUBLICATIONS` announcements of every peer")]
 pub const ANNOUNCE_RATE: u64 = 1_000;
-/// Published messages with more data are announced instead of pushed: their redundant copies would cost more than a round trip.
-pub(super) const PUSHED_DATA: usize = 8 << 10;
+/// Published messages with more data are announced instead of pushed. They exceed what TCP sends in its first flight, so their
+/// redundant copies would cost more than the round trip that they save.
+pub(super) const PUSHED_DATA: usize = 16 << 10;
 /// The shortest interval of late announcements.
 pub const PUBLISH_ANNOUNCE: Duration = Duration::from_millis(100);
 /// Published messages that are kept for peers that missed them: at most 64 MiB.

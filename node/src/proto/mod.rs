@@ -66,8 +66,8 @@ pub use discovery::kademlia::LookedUp;
 pub(crate) use discovery::kademlia::VerifiedRecords;
 pub use event::{DoubleSpendStage, Event, PeerDownloads, StoredBlock, SyncPhase};
 pub use io::{Admission, CloseReason, Command, DoubleSpend, EventFilter, EventSink, Input, NodeEvent, Output};
-pub(crate) use outbox::is_reported;
-pub use outbox::{Chunk, Outbox, OutboxFull, OutboxStats, Pacer, shortened};
+pub use outbox::{Backlog, Chunk, Outbox, OutboxFull, OutboxStats, Pacer, shortened};
+pub(crate) use outbox::{is_reported, is_request};
 pub use peers::reputation::decayed;
 pub use protocols::{
     ChainReorg, Delivery, DeliveryResult, MessageCause, MessageContent, MessageLoss, MessageStep, Protocol, ProtocolContext,

@@ -5,7 +5,7 @@
 //! The handler of a timer checks whether its condition still holds. Timers for answers that usually arrive in time are
 //! [cancelled](Timers::cancel), because a needless call would cost more.
 
-use super::feed::Feed;
+use super::feed::{Feed, Stage};
 use super::{ConnectionId, Counters, Time};
 use crate::chain::{BlockId, NodeId};
 use std::collections::BTreeSet;
@@ -36,7 +36,7 @@ pub(super) enum Timer {
     /// Sends the collected transactions.
     Announce,
     /// Announces items to the peers that did not get them in full.
-    AnnounceLate(Feed),
+    AnnounceLate(Feed, Stage),
     /// An address may be due for a dial.
     Dial,
     /// Requests addresses from peers.
@@ -101,6 +101,8 @@ pub(super) enum Timer {
     Store,
     /// Reads the blocks again that the store has failed to read.
     ReadRetry,
+    /// The uplink may have room for queued items.
+    SendQueued,
 }
 
 #[derive(Default)]

@@ -117,6 +117,12 @@ impl Host {
                 None => {
                     if connection.phase == Phase::Closed && connection.link.has_ended() {
                         self.connections.remove(&id);
+                    } else if connection.phase == Phase::Open
+                        && let Some(backlog) = connection.link.take_backlog()
+                        && let Some(node) = &mut self.node
+                    {
+                        node.on_backlog(cx.now, id, backlog);
+                        self.update_deadline(cx.now);
                     }
                     return;
                 }

@@ -1,7 +1,9 @@
 //! One direction of a connection: the messages that wait, and how they travel.
 
 use crate::link::{DATAGRAM_QUEUE, LinkConditions, Packets, Shaper};
-use crate::proto::{ConnectionId, DisconnectReason, Event, Outbox, OutboxFull, OutboxStats, Pacer, Priority, Time};
+use crate::proto::{
+    Backlog, ConnectionId, DisconnectReason, Event, Outbox, OutboxFull, OutboxStats, Pacer, Priority, Time, is_request,
+};
 use crate::wire::Message;
 use std::sync::Arc;
 use std::time::Duration;
@@ -107,12 +109,15 @@ pub(super) struct SimLink {
     /// Time of the next [`LinkFree`](super::queue::SimEvent::LinkFree) event.
     next_check: Option<Time>,
     last_sent: Time,
+    /// Whether the next message waits for the uplink, which all links share.
+    waits_for_uplink: bool,
     reported: Reported,
 }
 
-/// The last reported events: outbox and packets.
+/// What was last reported, to the node and in events.
 #[derive(Default)]
 struct Reported {
+    backlog: Backlog,
     outbox: OutboxStats,
     packets: Packets,
 }
@@ -129,6 +134,7 @@ impl SimLink {
             ended: false,
             next_check: None,
             last_sent: Time(0),
+            waits_for_uplink: false,
             reported: Reported::default(),
         }
     }
@@ -200,7 +206,11 @@ impl SimLink {
         }
         let bytes = payload.bytes();
         let outbox = self.outbox.get_or_insert_default();
+        let is_request = matches!(&payload, Payload::Message { message, .. } if is_request(message));
         let result = outbox.push_and_report(payload, bytes, priority, now, on_dropped);
+        if is_request {
+            outbox.mark_request(priority);
+        }
         self.waits = !outbox.is_empty();
         result
     }
@@ -218,6 +228,12 @@ impl SimLink {
     /// Whether the end of the connection was sent.
     pub(super) fn has_ended(&self) -> bool {
         self.ended
+    }
+
+    /// The backlog, if it has changed since the last call.
+    pub(super) fn take_backlog(&mut self) -> Option<Backlog> {
+        let backlog = self.outbox.as_ref().map_or_else(Backlog::default, |outbox| outbox.backlog(!self.waits_for_uplink));
+        (std::mem::replace(&mut self.reported.backlog, backlog) != backlog).then_some(backlog)
     }
 
     /// Events about what changed since the last call.
@@ -243,6 +259,7 @@ impl SimLink {
     /// is cut. `total` is the bandwidth that the sender uses for all peers, if it is limited. Long messages stay in the outbox while
     /// another link has `taken` their lane.
     pub(super) fn next(&mut self, now: Time, total: Option<&mut Pacer>, taken: Lanes<bool>) -> Option<Sent> {
+        self.waits_for_uplink = false;
         if self.shaper.conditions.cut || (!self.waits && self.end.is_none()) {
             return None;
         }
@@ -259,7 +276,9 @@ impl SimLink {
         if let Some(total) = &total {
             // Links that have waited longer go first.
             let delay = Duration::from_micros(u64::from(self.last_sent == now));
-            free = free.max(total.ready(priority) + delay);
+            let uplink_free = total.ready(priority) + delay;
+            self.waits_for_uplink = uplink_free > free;
+            free = free.max(uplink_free);
         }
         if free > now {
             let is_earlier = self.next_check.is_none_or(|at| free < at);

@@ -244,6 +244,9 @@ impl<S: Socket> Task<S> {
         }
         self.receive(now)?;
         self.seal_frames(now)?;
+        if self.conn.handle.update_backlog() {
+            self.conn.inbox.send(Item::Backlog(self.conn.id), None)?;
+        }
         self.update_closing(now).await?;
         let due = self.check_deadlines(now)?;
         self.timer.as_mut().reset(due);

@@ -392,8 +392,17 @@ impl Driver {
                 }
                 Item::TransportMismatch { address, theirs } => self.warn_of_mismatch(address, theirs),
                 Item::Warning(text) => self.publish(Event::Warning { text }),
+                Item::Backlog(connection) => self.on_backlog(connection),
                 Item::Input(input) => self.on_connection_input(input),
             }
+        }
+    }
+
+    fn on_backlog(&mut self, connection: ConnectionId) {
+        let Some(OpenConnection { handle, .. }) = self.connections.get(&connection) else { return };
+        handle.clear_backlog_signal();
+        if let Some(backlog) = handle.take_backlog() {
+            self.behavior.on_backlog(self.now, connection, backlog);
         }
     }
 
@@ -540,6 +549,13 @@ impl Driver {
             // The loop in `run` reads the deadline again before it waits.
             for message in dropped.drain(..) {
                 self.behavior.on_dropped(self.now, *connection, &message);
+            }
+
+            // The connection's task reports only once it has run. Until then, the node would take its uplink for idle.
+            if handle.shares_limited_uplink()
+                && let Some(backlog) = handle.take_backlog()
+            {
+                self.behavior.on_backlog(self.now, *connection, backlog);
             }
         }
     }

@@ -2,9 +2,12 @@ use super::super::clock::Clock;
 use super::*;
 use crate::chain::{KeyPair, Transfer, ValidationJob};
 use crate::proto::limits::OUTBOX_MESSAGES;
-use crate::proto::{BehaviorWrapper, Config, ConnectionId, Event, Input, Mining, NodeBehavior, Output, Priority, Time};
+use crate::proto::{
+    Backlog, Bandwidth, BehaviorWrapper, Config, ConnectionId, Event, Input, Mining, NodeBehavior, Output, Priority, Time,
+};
 use crate::store::fixture::{Chain, spec};
 use crate::store::{Batch, DiskSwitch, MemoryStore, SharedStore, Store};
+use crate::testing::gossip::noise;
 use crate::testing::nodes::TIMEOUT;
 use crate::wire::Message;
 use std::path::PathBuf;
@@ -176,6 +179,59 @@ async fn dropped_messages_of_low_priority_are_reported() {
     // The test has one thread, so the connection sends nothing until all messages are queued.
     let dropped = timeout(TIMEOUT, reported.recv()).await.expect("nothing is reported");
     assert_eq!(dropped, Some(vec![numbered(0), numbered(OUTBOX_MESSAGES + 2)]));
+}
+
+/// Passes on the reports of a backlog, to its node and to the test.
+struct BacklogWatcher {
+    state: State,
+    reports: tokio::sync::mpsc::UnboundedSender<Backlog>,
+}
+
+impl NodeBehavior for BacklogWatcher {
+    fn start(&mut self, now: Time, out: &mut Vec<Output>) {
+        self.state.start(now, out);
+    }
+
+    fn handle(&mut self, now: Time, input: Input, out: &mut Vec<Output>) {
+        self.state.handle(now, input, out);
+
+        let is_new_peer = |output: &Output| matches!(output, Output::Event(Event::NewPeer { .. }));
+        if out.iter().any(is_new_peer) {
+            let command = Command::Publish { topic: String::new(), kind: String::new(), data: noise(16_000) };
+            self.state.handle(now, Input::Command(command), out);
+        }
+    }
+
+    fn on_backlog(&mut self, now: Time, connection: ConnectionId, backlog: Backlog) {
+        self.state.on_backlog(now, connection, backlog);
+        // The test may have ended.
+        let _ = self.reports.send(backlog);
+    }
+
+    fn next_deadline(&self) -> Time {
+        self.state.next_deadline()
+    }
+
+    fn state(&self) -> &State {
+        &self.state
+    }
+}
+
+#[tokio::test]
+async fn backlog_is_reported_with_its_cause_until_it_ends() {
+    let limit = Some(32_000);
+    for bandwidth in [Bandwidth { total: limit, peer: None }, Bandwidth { total: None, peer: limit }] {
+        let (reports, mut reported) = tokio::sync::mpsc::unbounded_channel();
+        let wrapper: BehaviorWrapper = Arc::new(move |state| Box::new(BacklogWatcher { state, reports: reports.clone() }));
+        let builder = Node::builder(ChainSpec::lab()).config(Config { bandwidth, ..Config::default() });
+        let node = builder.listen(([127, 0, 0, 1], 0)).behavior(wrapper).spawn().await.unwrap();
+        let _peer = Node::builder(ChainSpec::lab()).bootstrap(node.address()).spawn().await.unwrap();
+
+        let mut next = async || timeout(TIMEOUT, reported.recv()).await.expect("nothing is reported").unwrap();
+        let has_expected_cause = |backlog: Backlog| backlog.bytes > 1_000 && backlog.is_link_full == bandwidth.peer.is_some();
+        while !has_expected_cause(next().await) {}
+        while next().await != Backlog::default() {}
+    }
 }
 
 #[tokio::test]

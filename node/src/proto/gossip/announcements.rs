@@ -1,48 +1,26 @@
 //! Sends the ids of items: at once, late, or a second time.
 //!
-//! Late announcements leave in batches, about two round trips apart. By then, many peers have announced the same items, and are left
-//! out. An item is announced again if an outbox has dropped it, or if its payer still waits for a block. That counts as a repair.
+//! Late announcements leave in batches, and skip the peers that have announced the same items by then. They have two [stages](Stage).
+//! The prompt one gets an item past a gap in the pushes. The final one nearly always tells peers what they know, so its batches are rare.
+//!
+//! An item is announced again if an outbox has dropped it, or if its payer still waits for a block. That counts as a repair.
 
 use super::Gossip;
+use super::deliveries::Batches;
 use crate::chain::Hash256;
-use crate::proto::ConnectionId;
 use crate::proto::context::Context;
-use crate::proto::feed::Feed;
+use crate::proto::feed::{Feed, Stage};
 use crate::proto::limits::{LATE_ANNOUNCEMENT, PUBLISH_ANNOUNCE, SEEN_IDS};
-use crate::proto::peers::Peers;
+use crate::proto::peer_data::Asked;
+use crate::proto::peers::{Peer, Peers};
 use crate::proto::timers::Timer;
-use crate::small_map::SmallMap;
+use crate::proto::{ConnectionId, Time};
 use crate::wire::limits::MAX_IDS;
 use rand::RngExt;
 use std::time::Duration;
 
-/// A list of items for each peer.
-#[derive(Default)]
-pub(in crate::proto) struct Batches(SmallMap<ConnectionId, Vec<Hash256>>);
-
-impl Batches {
-    pub(in crate::proto) fn add(&mut self, id: Hash256, to: &[ConnectionId]) {
-        for connection in to {
-            self.0.get_or_default(*connection).push(id);
-        }
-    }
-
-    pub(in crate::proto) fn is_empty(&self) -> bool {
-        self.0.is_empty()
-    }
-
-    /// The different lists, each with the peers that get it. They share a message, which is encoded once.
-    pub(in crate::proto) fn into_groups(self) -> Vec<(Vec<Hash256>, Vec<ConnectionId>)> {
-        let mut groups: Vec<(Vec<Hash256>, Vec<ConnectionId>)> = Vec::new();
-        for (connection, ids) in self.0 {
-            match groups.binary_search_by(|(other, _)| other.cmp(&ids)) {
-                Ok(place) => groups[place].1.push(connection),
-                Err(place) => groups.insert(place, (ids, vec![connection])),
-            }
-        }
-        groups
-    }
-}
+/// Each stage takes at most one part in this many of a limited uplink. With many peers, the ids of small items would fill it.
+const UPLINK_PARTS: u32 = 6;
 
 impl Gossip {
     /// Announces items to some peers now.
@@ -57,47 +35,114 @@ impl Gossip {
     }
 
     pub(super) fn announce_late(&mut self, cx: &mut Context, peers: &Peers, id: Hash256) {
-        if self.late.is_empty() {
-            self.set_late_timer(cx, peers);
+        self.add_late(cx, peers, Stage::Prompt, id);
+    }
+
+    fn add_late(&mut self, cx: &mut Context, peers: &Peers, stage: Stage, id: Hash256) {
+        if self.late[stage as usize].is_empty() {
+            self.set_late_timer(cx, peers, stage);
         }
-        self.late.push_back((cx.now, id));
-        if self.late.len() > SEEN_IDS {
-            self.late.pop_front();
+
+        let late = &mut self.late[stage as usize];
+        late.push_back((cx.now, id));
+        if late.len() > SEEN_IDS {
+            late.pop_front();
         }
     }
 
-    pub(in crate::proto) fn on_late_timer(&mut self, cx: &mut Context, peers: &mut Peers) {
-        // An announcement that beats a push causes a needless request.
-        let shortest_wait = self.late_interval(cx, peers) / 2;
-        let due = self.late.partition_point(|(relayed, _)| cx.now.since(*relayed) >= shortest_wait);
+    /// Sends the late announcements that are due at a stage. `is_kept` says whether the node can still deliver an item.
+    pub(in crate::proto) fn on_late_timer(
+        &mut self,
+        cx: &mut Context,
+        peers: &mut Peers,
+        stage: Stage,
+        is_kept: &dyn Fn(&Hash256) -> bool,
+    ) {
+        let interval = self.interval(cx, peers, stage);
+        let has_room = peers.uplink_room(cx) > 0;
+        let most_ids = match stage {
+            // They would keep a network that is behind from catching up.
+            Stage::Final if !has_room => 0,
+            _ => (cx.config.uplink_bytes(interval / UPLINK_PARTS) / size_of::<Hash256>()).max(1),
+        };
 
         let mut batches = Batches::default();
-        for (_, id) in self.late.drain(..due) {
-            let Some(mut holders) = self.inventory.holders(&id) else { continue };
-            for (connection, peer) in peers.iter() {
-                if self.feed.is_relayed_to(peer) && holders.add(*connection) {
-                    batches.add(id, &[*connection]);
-                }
+        let mut count = 0;
+        while count < most_ids
+            && let Some(id) = self.take_due(stage, interval, cx.now)
+        {
+            if is_kept(&id) {
+                count += self.add_to_batches(cx, peers, stage, has_room, id, &mut batches);
             }
         }
         for (ids, to) in batches.into_groups() {
             self.announce(cx, peers, &ids, &to);
         }
 
-        if !self.late.is_empty() {
-            self.set_late_timer(cx, peers);
+        // Those that didn't fit would delay all newer ones.
+        while stage == Stage::Prompt
+            && let Some(id) = self.take_due(stage, interval, cx.now)
+        {
+            self.add_late(cx, peers, Stage::Final, id);
+        }
+        if !self.late[stage as usize].is_empty() {
+            self.set_late_timer(cx, peers, stage);
         }
     }
 
-    fn set_late_timer(&self, cx: &mut Context, peers: &Peers) {
+    /// Removes the oldest item of a stage if it has waited long enough. An announcement that beats a push causes a needless request.
+    fn take_due(&mut self, stage: Stage, interval: Duration, now: Time) -> Option<Hash256> {
+        let (_, id) = self.late[stage as usize].pop_front_if(|(added, _)| now.since(*added) >= interval / 2)?;
+        Some(id)
+    }
+
+    /// Adds an item for the peers that are due at this stage, and returns their number. Any others get it at the final stage.
+    fn add_to_batches(
+        &mut self,
+        cx: &mut Context,
+        peers: &Peers,
+        stage: Stage,
+        has_room: bool,
+        id: Hash256,
+        batches: &mut Batches,
+    ) -> usize {
+        let Some(mut holders) = self.inventory.holders(&id) else { return 0 };
+        // An item that only its sender is known to have may depend on this node. On a full uplink, that's true of most items.
+        let is_for_all = stage == Stage::Final || has_room && holders.count() <= 1;
+
+        let mut count = 0;
+        let mut has_others = false;
+        for (connection, peer) in peers.iter().filter(|(_, peer)| self.feed.is_relayed_to(peer)) {
+            if !is_for_all && self.feed.is_unused_link(peer) {
+                has_others |= !holders.contains(*connection);
+            } else if holders.add(*connection) {
+                batches.add(id, *connection);
+                count += 1;
+            }
+        }
+
+        if has_others {
+            self.add_late(cx, peers, Stage::Final, id);
+        }
+        count
+    }
+
+    fn set_late_timer(&self, cx: &mut Context, peers: &Peers, stage: Stage) {
         // The time is random, so that often only one end of a link announces an item.
-        let interval = self.late_interval(cx, peers);
+        let interval = self.interval(cx, peers, stage);
         let after = cx.rng.random_range(interval * 3 / 4..=interval * 5 / 4);
-        cx.set_timer(after, Timer::AnnounceLate(self.feed));
+        cx.set_timer(after, Timer::AnnounceLate(self.feed, stage));
     }
 
     /// The mean time between two batches of late announcements.
-    fn late_interval(&self, cx: &Context, peers: &Peers) -> Duration {
+    fn interval(&self, cx: &Context, peers: &Peers, stage: Stage) -> Duration {
+        match stage {
+            Stage::Prompt => self.prompt_interval(cx, peers),
+            Stage::Final => self.prompt_interval(cx, peers).max(LATE_ANNOUNCEMENT),
+        }
+    }
+
+    pub(super) fn prompt_interval(&self, cx: &Context, peers: &Peers) -> Duration {
         let two_trips = (peers.typical_round_trip() * 2).clamp(PUBLISH_ANNOUNCE, LATE_ANNOUNCEMENT);
         let interval = two_trips.max(cx.config.push_delay());
         match self.feed {
@@ -132,5 +177,13 @@ impl Gossip {
 
         peers.charge_repair(to, size_of_val(&ids[..]), cx.now);
         self.announce(cx, peers, &ids, &[to]);
+    }
+}
+
+impl Feed {
+    /// Whether both ends have declined the other's pushes. Over any other link, an item that hasn't crossed it is probably missing.
+    fn is_unused_link(self, peer: &Peer) -> bool {
+        let link = self.link(peer);
+        link.announce_only && link.asked == Asked::ToAnnounce
     }
 }

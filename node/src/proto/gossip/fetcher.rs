@@ -6,7 +6,8 @@
 //! A request is *overdue*, and goes to another holder, once its peer has delivered nothing for a timeout. The timeout follows the round
 //! trip and the time that answers usually take. While the peer is delivering, the node waits, but for at most [`LONGEST_FETCH`].
 //!
-//! A peer that has taken longer than its timeout is asked last: what it announces waits for another holder first.
+//! A peer that has taken longer than its timeout is asked last: what it announces waits for another holder first. The time that a
+//! request has spent in this node's outbox doesn't count against the peer.
 
 use crate::chain::{Hash256, TxId};
 use crate::proto::context::Context;
@@ -20,7 +21,6 @@ use crate::proto::timers::Timer;
 use crate::proto::{ConnectionId, Event, Requested, Time};
 use crate::shared_sort::SharedSort;
 use crate::small_map::SmallMap;
-use rand::RngExt;
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
@@ -33,8 +33,6 @@ const TIMEOUT_TRIPS: u32 = 3;
 const SMALLEST_WINDOW: u64 = 2;
 /// A window covers at most this round trip.
 const LONGEST_TRIP: Duration = Duration::from_secs(1);
-/// A message is drawn from this many of the oldest offers. The peers of an overloaded node then fetch different ones, and swap them.
-const CHOICES: usize = 32;
 
 /// An item that has been announced, and hasn't arrived.
 struct Missing {
@@ -90,7 +88,7 @@ impl Fetcher {
             feed,
             missing: BTreeMap::new(),
             sources: SmallMap::new(),
-            expected_bytes: PUSHED_DATA,
+            expected_bytes: PUSHED_DATA / 2,
             usual_wait: Duration::ZERO,
             is_ticking: false,
         }
@@ -179,7 +177,7 @@ impl Fetcher {
         source.last_item = now;
         let Some(request) = source.take_request(id) else { return false };
 
-        let wait = now.since(request.sent);
+        let wait = peer.time_to_answer(request.sent, now);
         let is_late = wait > timeout(peer, self.usual_wait);
         source.last_place_until = if is_late { now + FAILED_FETCH_MEMORY } else { now };
         if !request.is_overdue {
@@ -301,11 +299,9 @@ impl Fetcher {
     }
 
     /// Moves offers of a peer into its window, and returns them.
-    fn choose_requests(&mut self, cx: &mut Context, peers: &Peers, from: ConnectionId) -> Vec<Hash256> {
+    fn choose_requests(&mut self, cx: &Context, peers: &Peers, from: ConnectionId) -> Vec<Hash256> {
         let Some(peer) = peers.get(&from).filter(|peer| peer.is_ready()) else { return Vec::new() };
         let window = self.window(peer, cx.now);
-        // Transactions stay in order, because each nonce depends on the one before.
-        let choices = if self.feed == Feed::Published && peers.iter().len() > 1 { CHOICES } else { 1 };
         let timeout = timeout(peer, self.usual_wait);
         let source = self.sources.get_or_default(from);
         let head_start = if cx.now < source.last_place_until { timeout } else { Duration::ZERO };
@@ -316,13 +312,9 @@ impl Fetcher {
         }
 
         let mut ids = Vec::new();
-        while source.requested.len() < window && !source.offered.is_empty() {
-            let place = match choices.min(source.offered.len()) {
-                1 => 0,
-                count => cx.rng.random_range(0..count),
-            };
-            let id = source.offered[place];
-
+        while source.requested.len() < window
+            && let Some(&id) = source.offered.front()
+        {
             if let Some(missing) = self.missing.get_mut(&id)
                 && missing.requested_from.is_none()
                 && missing.candidates.contains(&from)
@@ -335,7 +327,7 @@ impl Fetcher {
                 source.requested.push(Request { id, sent: cx.now, is_overdue: false });
                 ids.push(id);
             }
-            source.offered.remove(place);
+            source.offered.pop_front();
         }
 
         if source.offered.is_empty() {
@@ -387,8 +379,9 @@ impl Fetcher {
         for request in &mut source.requested {
             if !request.is_overdue && now.since(request.sent) >= longest_wait {
                 request.is_overdue = true;
-                source.last_place_until = now + FAILED_FETCH_MEMORY;
-                peer.note_request(false);
+                if peer.note_timeout(longest_wait, now) {
+                    source.last_place_until = now + FAILED_FETCH_MEMORY;
+                }
                 overdue.push(request.id);
             }
         }

@@ -45,6 +45,10 @@ impl<'a> Holders<'a> {
         self.bits.get(&connection).and_then(|words| words.get(self.word)).is_some_and(|word| word & self.mask != 0)
     }
 
+    pub(super) fn count(&self) -> usize {
+        self.bits.values().filter(|words| words.get(self.word).is_some_and(|word| word & self.mask != 0)).count()
+    }
+
     /// Returns whether the peer is a new holder.
     pub(in crate::proto) fn add(&mut self, connection: ConnectionId) -> bool {
         let words = self.bits.get_or_default(connection);

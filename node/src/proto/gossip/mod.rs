@@ -1,24 +1,28 @@
 //! Gossip: how transactions and published messages spread. Each [`Feed`] has one [`Gossip`], which handles only ids. Its owner checks,
 //! keeps and sends the items.
 //!
-//! An item is pushed in full over the few links that its receivers have chosen. The other peers get its id about two round trips later,
-//! and fetch it if no push has reached them. So a poor choice of pushers costs little.
+//! An item is pushed in full over the few links that its receivers have chosen. The other peers get its id later, and fetch it if no
+//! push has reached them. So a poor choice of pushers costs little. On a limited uplink, the copies leave one by one, as there is room.
 //!
 //! | File | Topic |
 //! |---|---|
 //! | `routes` | how an item reaches each peer: in full, by its id, or by a late announcement |
 //! | `pushers` | chooses the peers that push to this node |
+//! | `send_queue` | chooses what a limited uplink sends next |
+//! | `deliveries` | what the owner has to send |
 //! | `announcements` | sends ids in batches, and again if they may have been lost |
 //! | `fetcher` | requests announced items |
 //! | `inventory` | recent items, and the peers that have them |
 
 mod announcements;
+mod deliveries;
 mod fetcher;
 mod inventory;
 mod pushers;
 mod routes;
+mod send_queue;
 
-pub(super) use announcements::Batches;
+pub(super) use deliveries::{Deliveries, Item};
 pub(super) use pushers::Arrival;
 pub(super) use routes::{Audience, Route};
 
@@ -32,6 +36,8 @@ use crate::small_map::SmallMap;
 use fetcher::Fetcher;
 use inventory::Inventory;
 use pushers::Pushers;
+use rand::RngExt;
+use send_queue::{Receivers, SendQueue};
 use std::collections::VecDeque;
 use std::time::Duration;
 
@@ -40,17 +46,11 @@ pub(super) struct Gossip {
     pub(super) inventory: Inventory,
     pub(super) pushers: Pushers,
     pub(super) fetcher: Fetcher,
-    /// Items that are announced late, and since when. [`Timer::AnnounceLate`](super::timers::Timer) is set while there are any.
-    late: VecDeque<(Time, Hash256)>,
+    /// For each stage, the items that are announced late, and since when. Its [timer](super::timers::Timer) is set while there are any.
+    late: [VecDeque<(Time, Hash256)>; 2],
+    queue: SendQueue,
     /// The items to announce again to each peer, once the budget for repairs allows it.
     repeats: SmallMap<ConnectionId, VecDeque<Hash256>>,
-}
-
-/// The peers that get a new item now.
-#[derive(Default)]
-pub(super) struct Receivers {
-    pub(super) in_full: Vec<ConnectionId>,
-    pub(super) by_id: Vec<ConnectionId>,
 }
 
 impl Gossip {
@@ -61,7 +61,8 @@ impl Gossip {
             inventory: Inventory::new(seen_time, now),
             pushers: Pushers::new(feed),
             fetcher: Fetcher::new(feed),
-            late: VecDeque::new(),
+            late: Default::default(),
+            queue: SendQueue::default(),
             repeats: SmallMap::new(),
         }
     }
@@ -78,24 +79,51 @@ impl Gossip {
         is_new
     }
 
-    /// Sorts the peers that lack an item by their `route`, and schedules its late announcement. The caller sends the rest.
-    pub(super) fn spread(&mut self, cx: &mut Context, peers: &Peers, id: &Hash256, route: impl Fn(&Peer) -> Route) -> Receivers {
-        let mut holders = self.inventory.entry(id, cx.now);
-        let mut receivers = Receivers::default();
+    /// Passes a new item on to the peers that lack it, each by its `route`. What leaves at once is added to `deliveries`.
+    pub(super) fn spread(
+        &mut self,
+        cx: &mut Context,
+        peers: &Peers,
+        item: Item,
+        route: impl Fn(&Peer) -> Route,
+        deliveries: &mut Deliveries,
+    ) {
+        let mut holders = self.inventory.entry(&item.id, cx.now);
+        let mut to = Receivers::new();
         let mut is_late = false;
-        for (connection, peer) in peers.iter().filter(|(_, peer)| self.feed.is_relayed_to(peer)) {
-            match route(peer) {
-                Route::InFull if holders.add(*connection) => receivers.in_full.push(*connection),
-                Route::Id if holders.add(*connection) => receivers.by_id.push(*connection),
-                Route::InFull | Route::Id => {}
-                Route::LateId => is_late |= !holders.contains(*connection),
+        for (connection, peer) in peers.iter() {
+            if self.feed.is_relayed_to(peer) && !holders.contains(*connection) {
+                match route(peer) {
+                    Route::LateId => is_late = true,
+                    route => to.push((*connection, route)),
+                }
             }
         }
-
-        if is_late {
-            self.announce_late(cx, peers, *id);
+        if item.is_own {
+            is_late |= spare_congested(cx, peers, &mut to);
         }
-        receivers
+
+        if cx.config.bandwidth.total.is_some() {
+            return self.enqueue(cx, peers, item, to, deliveries);
+        }
+
+        for (connection, route) in to {
+            holders.add(connection);
+            deliveries.add(item, connection, route);
+        }
+        if is_late {
+            self.announce_late(cx, peers, item.id);
+        }
+    }
+
+    /// Passes a new item on to all peers that lack it by the same route, whatever the state of their links.
+    pub(super) fn flood(&mut self, peers: &Peers, item: Item, route: Route, now: Time, deliveries: &mut Deliveries) {
+        let mut holders = self.inventory.entry(&item.id, now);
+        for (connection, peer) in peers.iter() {
+            if self.feed.is_relayed_to(peer) && holders.add(*connection) {
+                deliveries.add(item, *connection, route);
+            }
+        }
     }
 
     /// An outbox has dropped a request. The items that are still missing are requested again.
@@ -115,15 +143,37 @@ impl Gossip {
     }
 
     /// Sizes against their limits: name, size, limit.
-    pub(super) fn sizes(&self) -> [(&'static str, usize, usize); 4] {
+    pub(super) fn sizes(&self) -> [(&'static str, usize, usize); 6] {
+        let [needed, optional] = self.queue.sizes(self.feed);
         let repeats = self.repeats.values().map(VecDeque::len).max().unwrap_or(0);
         [
             ("items in the inventory", self.inventory.len(), SEEN_IDS),
-            ("items to be announced late", self.late.len(), SEEN_IDS),
+            ("items to be announced late", self.late.iter().map(VecDeque::len).max().unwrap_or(0), SEEN_IDS),
             ("items to be announced again to one peer", repeats, self.feed.backlog()),
             ("items offered by one peer", self.fetcher.most_offers(), self.feed.backlog()),
+            needed,
+            optional,
         ]
     }
+}
+
+/// Removes the congested peers from the receivers of an own item, and returns whether there are any. If they got its id now, they would
+/// all fetch it here, and the cause may be this node's uplink. One stays if the item would otherwise not leave.
+fn spare_congested(cx: &mut Context, peers: &Peers, to: &mut Receivers) -> bool {
+    let now = cx.now;
+    let is_congested = |connection: &ConnectionId| peers.get(connection).is_some_and(|peer| peer.is_congested(now));
+    let congested = to.iter().filter(|(connection, _)| is_congested(connection)).count();
+    if congested == 0 {
+        return false;
+    }
+
+    if congested == to.len() {
+        let (connection, _) = to[cx.rng.random_range(0..to.len())];
+        *to = vec![(connection, Route::InFull)];
+    } else {
+        to.retain(|(connection, _)| !is_congested(connection));
+    }
+    true
 }
 
 impl Feed {

@@ -2,7 +2,6 @@
 
 use crate::proto::Time;
 use crate::proto::feed::Feed;
-use crate::proto::limits::LATE_ANNOUNCEMENT;
 use crate::proto::peer_data::PushLink;
 use crate::proto::peers::Peer;
 use crate::wire::Capabilities;
@@ -29,10 +28,9 @@ impl Feed {
     pub(in crate::proto) fn route(self, peer: &Peer, audience: Audience, now: Time) -> Route {
         let has_declined = audience == Audience::Willing && self.link(peer).announce_only;
 
-        // More bytes would only delay a slow peer, and the end of a dead connection.
-        if has_declined || peer.ping.is_overdue(now, LATE_ANNOUNCEMENT) {
+        if has_declined {
             Route::LateId
-        } else if peer.probes.is_congested(now) || !self.is_pushed_by(peer) {
+        } else if peer.is_congested(now) || !self.is_pushed_by(peer) {
             Route::Id
         } else {
             Route::InFull

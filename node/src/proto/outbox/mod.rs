@@ -108,6 +108,19 @@ pub struct OutboxStats {
     pub dropped: u64,
 }
 
+/// What a connection's outbox is holding back, which a driver [reports](super::NodeBehavior::on_backlog) to its node. The default
+/// means that nothing waits.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Backlog {
+    /// Bytes of the waiting messages of [low priority](Priority::Low).
+    pub bytes: usize,
+    /// Whether they wait for the link or the peer, rather than for the uplink that all connections share.
+    pub is_link_full: bool,
+    /// Whether a request for headers, blocks, state, transactions or published messages waits, with any priority.
+    pub has_request: bool,
+}
+
 /// A bounded queue of messages of type `M` (encoded bytes in `net`, shared messages in `sim`), ordered by priority.
 ///
 /// The limits are [`OUTBOX_MESSAGES`] and [`OUTBOX_BYTES`]. A message above 6 MiB counts as 6 MiB. When a limit is exceeded, the
@@ -134,6 +147,10 @@ pub struct Outbox<M> {
     low_share: LowShare,
     /// Whether the uplink has been charged for the rest of the first message of low priority.
     is_prepaid: bool,
+    /// Bytes of the messages of low priority.
+    low_bytes: usize,
+    /// How many messages of each queue have to leave before it holds no request.
+    up_to_request: [usize; CLASSES],
 }
 
 impl<M: Clone> Outbox<M> {
@@ -147,6 +164,8 @@ impl<M: Clone> Outbox<M> {
             dropped: 0,
             low_share: LowShare::default(),
             is_prepaid: false,
+            low_bytes: 0,
+            up_to_request: [0; CLASSES],
         }
     }
 
@@ -200,6 +219,20 @@ impl<M: Clone> Outbox<M> {
         self.queues[priority as usize].push_back((message, bytes, now));
         self.bytes += bytes;
         self.weight += weight(bytes);
+        if priority == Priority::Low {
+            self.low_bytes += bytes;
+        }
+    }
+
+    /// Notes that the newest message of this priority is a [request](is_request).
+    pub(crate) fn mark_request(&mut self, priority: Priority) {
+        self.up_to_request[priority as usize] = self.queues[priority as usize].len();
+    }
+
+    /// What waits, for a link that is full or for the uplink.
+    pub(crate) fn backlog(&self, is_link_full: bool) -> Backlog {
+        let bytes = self.low_bytes - self.sent[Priority::Low as usize];
+        Backlog { bytes, is_link_full: is_link_full && bytes > 0, has_request: self.up_to_request != [0; CLASSES] }
     }
 
     /// Returns what to send next: at most `limit` bytes of the oldest message of the [next priority](Outbox::next_priority). Removes
@@ -325,6 +358,12 @@ impl<M: Clone> Outbox<M> {
         let (message, bytes, _) = self.queues[class].remove(index)?;
         self.bytes -= bytes;
         self.weight -= weight(bytes);
+        if class == Priority::Low as usize {
+            self.low_bytes -= bytes;
+        }
+        if index < self.up_to_request[class] {
+            self.up_to_request[class] -= 1;
+        }
         Some(message)
     }
 }
@@ -342,7 +381,12 @@ pub fn shortened(message: &Message) -> Option<Message> {
 /// Whether a driver [reports](super::NodeBehavior::on_dropped) the message if an outbox drops it. Whoever waits for any other message
 /// asks again after a timeout, so blocks don't have to be kept for a report.
 pub(crate) fn is_reported(message: &Message, priority: Priority) -> bool {
-    priority == Priority::Low || matches!(message, Message::GetPublished { .. })
+    priority == Priority::Low || is_request(message)
+}
+
+/// Whether the node would hold it against the peer if this message got no answer.
+pub(crate) fn is_request(message: &Message) -> bool {
+    message.kind().is_request() || matches!(message, Message::GetPublished { .. })
 }
 
 /// The size that a message counts with.

@@ -235,3 +235,26 @@ proptest! {
         }
     }
 }
+
+#[test]
+fn backlog_has_a_request_until_the_last_one_leaves() {
+    let mut outbox = Outbox::new();
+    outbox.push("block", 1_000, Normal, START).unwrap();
+    outbox.push("request", 10, Normal, START).unwrap();
+    outbox.mark_request(Normal);
+    outbox.push("later block", 1_000, Normal, START).unwrap();
+
+    for has_request in [true, true, false] {
+        assert_eq!(outbox.backlog(true), Backlog { bytes: 0, is_link_full: false, has_request });
+        outbox.pop(usize::MAX);
+    }
+}
+
+#[test]
+fn backlog_counts_the_unsent_bytes_of_low_priority() {
+    let mut outbox = Outbox::new();
+    outbox.push((), 1_000, Low, START).unwrap();
+    outbox.pop(300);
+    outbox.push((), 5_000, High, START).unwrap();
+    assert_eq!(outbox.backlog(true), Backlog { bytes: 700, is_link_full: true, has_request: false });
+}

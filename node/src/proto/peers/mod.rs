@@ -9,7 +9,8 @@
 //! | `handshake` | checks the Hello; closes duplicate connections |
 //! | `slots`, `eviction` | inbound slots; which peer is evicted when all are taken |
 //! | `ping` | round-trip times, clocks, dead connections, unanswered requests |
-//! | `probes` | whether pushed items queue up on a link |
+//! | `backlog` | what waits in this node's outboxes |
+//! | `probes` | whether items queue up where the driver can't see them |
 //! | `repairs` | the budget of bytes that all repairs share |
 //! | `tips` | the heights that peers report, for display |
 //! | `health` | how well a peer serves, in percent |
@@ -18,6 +19,7 @@
 //! | `reputation` | what changes a reputation, and its consequences |
 //! | `bans` | banned node ids and IP addresses |
 
+mod backlog;
 mod bans;
 mod eviction;
 mod handshake;

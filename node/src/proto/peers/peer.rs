@@ -1,5 +1,6 @@
 //! One connection and the node at its other end.
 
+use super::backlog::LinkBacklog;
 use super::health::Health;
 use super::kinds::Kinds;
 use super::ping::PingState;
@@ -146,6 +147,7 @@ pub(crate) struct Peer {
     pub(crate) relay: PeerRelay,
     /// Who pushes published messages.
     pub(crate) published: PushLink,
+    pub(super) backlog: LinkBacklog,
     pub(crate) probes: Probes,
     pub(crate) discovery: PeerDiscovery,
 }
@@ -176,6 +178,7 @@ impl Peer {
             sync: PeerSync::default(),
             relay: PeerRelay::default(),
             published: PushLink::default(),
+            backlog: LinkBacklog::default(),
             probes: Probes::default(),
             discovery: PeerDiscovery::default(),
         }

@@ -184,6 +184,10 @@ impl Peers {
             // This ping was sent before the request was given up.
             return self.ping_now(cx, vec![connection]);
         }
+        if peer.time_to_answer(Time(0), cx.now) < ANSWER_TIMEOUT {
+            // The ping has overtaken a request that waited in this node's outbox. A later pong shows whether that was answered.
+            return;
+        }
         if peer.times.chunk.is_some_and(|at| cx.now.since(at) < ANSWER_TIMEOUT) {
             // The peer sends long messages, with pauses if it also sends to others over a slow line. The answer may be among them: a
             // later pong shows whether it was.

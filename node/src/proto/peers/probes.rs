@@ -1,11 +1,12 @@
 //! Notices when pushed items queue up on their way to a peer, so that redundant copies don't crowd out needed ones.
 //!
-//! The queue can be in the outbox, the socket or a router. Ordinary pings overtake the outbox and can be minutes apart, so a
-//! *probe* follows the items: a ping with their low priority. If its pong is late, the peer gets only ids, and fetches what it needs,
-//! until a later probe is on time.
+//! The driver reports the outbox, but can't see into the socket, a router or a slow receiver. Ordinary pings overtake the items and can be
+//! minutes apart, so a *probe* follows the items: a ping with their low priority. If its pong is late, the link counts as congested until
+//! a later probe is on time.
 
 use super::Peers;
 use crate::proto::context::Context;
+use crate::proto::limits::LONGEST_QUEUE;
 use crate::proto::{ConnectionId, Time};
 use crate::wire::{Message, Priority};
 use std::time::Duration;
@@ -14,8 +15,8 @@ use std::time::Duration;
 const PROBE_BYTES: usize = 8 << 10;
 /// The least time between two probes.
 const PROBE_INTERVAL: Duration = Duration::from_secs(1);
-/// By how much a probe may exceed the round trip of the idle link. One retransmission usually fits.
-const LONGEST_QUEUE: Duration = Duration::from_millis(500);
+/// By how much consecutive probes may exceed the round trip of the idle link, or by that round trip if it's longer.
+const SHORT_QUEUE: Duration = Duration::from_millis(150);
 /// A probe counts with at most this round trip, or that of the idle link, so that an outage doesn't distort the estimate.
 const LONGEST_TRIP: Duration = Duration::from_secs(2);
 /// Time from a late probe to the next one.
@@ -42,7 +43,7 @@ pub(crate) struct Probes {
 }
 
 impl Probes {
-    pub(crate) fn is_congested(&self, now: Time) -> bool {
+    pub(super) fn is_late(&self, now: Time) -> bool {
         self.probe.is_some_and(|probe| probe.follows_late_one || probe.deadline < now)
     }
 
@@ -64,8 +65,13 @@ impl Probes {
             *idle_trip += LONGEST_QUEUE / 4;
         }
 
+        // A single slow probe may have met a lost packet. Two in a row have met a queue, even if it's short.
+        let short_queue = (*idle_trip).clamp(SHORT_QUEUE, LONGEST_QUEUE);
+        let was_slow = self.round_trip.is_some_and(|trip| trip > *idle_trip + short_queue);
+        let allowed = if was_slow { short_queue } else { LONGEST_QUEUE };
+
         let nonce = cx.next_request();
-        self.probe = Some(Probe { nonce, deadline: cx.now + *idle_trip + LONGEST_QUEUE, follows_late_one });
+        self.probe = Some(Probe { nonce, deadline: cx.now + *idle_trip + allowed, follows_late_one });
         self.last_probe = cx.now;
         self.pushed = 0;
         Some(nonce)

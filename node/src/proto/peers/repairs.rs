@@ -5,7 +5,7 @@
 //! the first are tiny, and the second must not be delayed.
 
 use super::Peers;
-use crate::proto::limits::{LATE_ANNOUNCEMENT, REPAIR_BURST, REPAIR_RATE};
+use crate::proto::limits::{REPAIR_BURST, REPAIR_RATE};
 use crate::proto::{ConnectionId, Time};
 use crate::shared_sort::SharedSort;
 use std::time::Duration;
@@ -57,10 +57,10 @@ impl Peers {
         self.repair_debt.has_credit(now)
     }
 
-    /// Whether a peer has some of its share left. A link whose pong is overdue is spared too.
+    /// Whether a peer has some of its share left. A congested link is spared too.
     pub(crate) fn may_repair(&self, connection: ConnectionId, now: Time) -> bool {
         let Some(peer) = self.get(&connection) else { return false };
-        peer.is_ready() && peer.repair_debt.has_credit(now) && !peer.ping.is_overdue(now, LATE_ANNOUNCEMENT)
+        peer.is_ready() && peer.repair_debt.has_credit(now) && !peer.is_congested(now)
     }
 
     /// The peers that may have repairs, starting with the one whose debt is paid off first.

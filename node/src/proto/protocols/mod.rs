@@ -23,7 +23,8 @@ pub use stable::StorageError;
 pub use trace::{MessageCause, MessageContent, MessageLoss, MessageStep};
 
 use super::context::Context;
-use super::gossip::Gossip;
+use super::feed::Stage;
+use super::gossip::{Deliveries, Gossip};
 use super::limits::{HELD_MESSAGES, OWN_MESSAGE_DELAY};
 use super::peers::Peers;
 use super::timers::Timer;
@@ -422,6 +423,15 @@ impl Protocols {
 
     pub(super) fn gossip_mut(&mut self) -> &mut Gossip {
         &mut self.relay.gossip
+    }
+
+    pub(super) fn announce_late(&mut self, cx: &mut Context, peers: &mut Peers, stage: Stage) {
+        self.relay.announce_late(cx, peers, stage);
+    }
+
+    /// Sends the queued published messages that gossip has chosen.
+    pub(super) fn deliver_published(&self, cx: &mut Context, peers: &mut Peers, deliveries: Deliveries) {
+        self.relay.deliver(cx, peers, deliveries);
     }
 
     /// An outbox has dropped a message.

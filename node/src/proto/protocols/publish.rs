@@ -1,13 +1,13 @@
 //! Relays published messages.
 //!
 //! A small message spreads as `gossip` describes. A large one is only announced, but at once, so that each node downloads a single copy.
+//! The same goes for small ones while they take much of a limited uplink.
 
 use crate::chain::{Hash256, NodeId};
 use crate::proto::context::Context;
-use crate::proto::feed::Feed;
-use crate::proto::gossip::{Arrival, Audience, Gossip, Route};
+use crate::proto::feed::{Feed, Stage};
+use crate::proto::gossip::{Arrival, Audience, Deliveries, Gossip, Item, Route};
 use crate::proto::limits::{PROTOCOL_BURST, PROTOCOL_RATE, PUBLICATIONS, PUSHED_DATA};
-use crate::proto::peer_data::Asked;
 use crate::proto::peers::{Peer, Peers};
 use crate::proto::{ConnectionId, DropReason, Event, Misbehavior, Time, rumor};
 use crate::small_map::SmallMap;
@@ -25,19 +25,27 @@ const MESSAGES: Rate = Rate { burst: PROTOCOL_BURST, count: PROTOCOL_RATE, per: 
 /// Until a node has relayed this many messages, [`Relay::mesh`](crate::proto::Relay) limits even who gets its own ones in full.
 const INITIAL_MESSAGES: usize = 8;
 
+/// A node pushes the messages of others while its uplink could send each one this many times. Two pushes in three are duplicates, and
+/// on a fuller uplink, they would delay the needed copies by more than a request takes.
+const PUSH_HEADROOM: u32 = 8;
+/// By how much [`PublishRelay::load`] may run ahead before pushes stop.
+const LOAD_BURST: Duration = Duration::from_secs(1);
+
 pub(super) struct PublishRelay {
     /// The peers that support custom protocols, each with the messages that it may still send.
     neighbors: SmallMap<ConnectionId, TokenBucket>,
     /// The messages that neighbors can request.
     recent: RecentMap<Hash256, Message>,
     pub(super) gossip: Gossip,
+    /// When an uplink that is [`PUSH_HEADROOM`] times slower would have sent the recent messages once.
+    load: Time,
 }
 
 impl Default for PublishRelay {
     fn default() -> Self {
         // A message that was forgotten could be delivered twice, so only newer ones push it out of the inventory.
         let gossip = Gossip::new(Feed::Published, Duration::MAX, Time(0));
-        Self { neighbors: SmallMap::new(), recent: RecentMap::new(PUBLICATIONS), gossip }
+        Self { neighbors: SmallMap::new(), recent: RecentMap::new(PUBLICATIONS), gossip, load: Time(0) }
     }
 }
 
@@ -166,36 +174,65 @@ impl PublishRelay {
             }
         }
 
-        let is_for_all = from.is_none() && is_small(&message) && self.recent.len() >= INITIAL_MESSAGES;
+        let item = Item { id, bytes: encoded_len(&message), is_own: from.is_none() };
+        let is_busy = self.add_load(cx, item.bytes);
+        let is_pushed = is_small(&message) && (item.is_own || !is_busy);
+        let is_for_all = item.is_own && is_pushed && self.recent.len() >= INITIAL_MESSAGES;
         let audience = if is_for_all { Audience::All } else { Audience::Willing };
-        let now = cx.now;
-        let receivers = self.gossip.spread(cx, peers, &id, |peer| {
-            if is_small(&message) || is_older(peer) { Feed::Published.route(peer, audience, now) } else { Route::Id }
-        });
 
-        cx.report_relayed(id, &receivers.in_full);
-        peers.probe(cx, &receivers.in_full, encoded_len(&message));
-        peers.broadcast(cx, receivers.in_full, message.clone());
-        self.gossip.announce(cx, peers, &[id], &receivers.by_id);
+        let now = cx.now;
+        let route =
+            |peer: &Peer| if is_pushed || is_older(peer) { Feed::Published.route(peer, audience, now) } else { Route::Id };
+        let mut deliveries = Deliveries::default();
+        self.gossip.spread(cx, peers, item, route, &mut deliveries);
         self.recent.insert(id, message);
+        self.deliver(cx, peers, deliveries);
+    }
+
+    /// Counts a new message. Returns whether the recent ones are too many to be pushed over a limited uplink.
+    fn add_load(&mut self, cx: &Context, bytes: usize) -> bool {
+        let is_busy = self.load.since(cx.now) > LOAD_BURST;
+        let load = self.load.max(cx.now) + cx.config.upload_time(bytes) * PUSH_HEADROOM;
+        self.load = load.min(cx.now + LOAD_BURST * 2);
+        is_busy
+    }
+
+    /// Sends the messages and ids that gossip has chosen.
+    pub(super) fn deliver(&self, cx: &mut Context, peers: &mut Peers, deliveries: Deliveries) {
+        for (to, id) in deliveries.answers {
+            self.send(cx, peers, &id, vec![to]);
+        }
+        for (ids, to) in deliveries.in_full.into_groups() {
+            for id in ids {
+                cx.report_relayed(id, &to);
+                self.send(cx, peers, &id, to.clone());
+            }
+        }
+        for (ids, to) in deliveries.by_id.into_groups() {
+            self.gossip.announce(cx, peers, &ids, &to);
+        }
+    }
+
+    /// Sends a batch of late announcements, without the messages that are no longer kept.
+    pub(super) fn announce_late(&mut self, cx: &mut Context, peers: &mut Peers, stage: Stage) {
+        self.gossip.on_late_timer(cx, peers, stage, &|id| self.recent.get(id).is_some());
+    }
+
+    fn send(&self, cx: &mut Context, peers: &mut Peers, id: &Hash256, to: Vec<ConnectionId>) {
+        let Some(message) = self.recent.get(id) else { return };
+        peers.probe(cx, &to, encoded_len(message));
+        peers.broadcast(cx, to, message.clone());
     }
 
     pub(super) fn on_announced(&mut self, cx: &mut Context, peers: &mut Peers, from: ConnectionId, ids: &[Hash256]) {
-        let mut has_news = false;
         for id in ids {
             if let Some(mut holders) = self.gossip.inventory.holders(id) {
                 holders.add(from);
             } else {
-                has_news = true;
                 self.gossip.fetcher.offer(peers, from, *id, cx.now);
             }
         }
         self.gossip.fetcher.request(cx, peers, from);
-
-        // Over a congested link, ids take the place of pushes. Surplus pushers have to go before it clears, or it would fill up again.
-        if !has_news && peers.get(&from).is_some_and(|peer| peer.published.asked == Asked::ToPush) {
-            self.gossip.pushers.on_duplicate(cx, peers, from);
-        }
     }
 
     /// An outbox has dropped a message. The published messages in it are announced or requested again.
@@ -211,14 +248,14 @@ impl PublishRelay {
     }
 
     /// Sends each message once, however often it is requested. A request for nothing invites this node to push.
-    pub(super) fn on_request(&self, cx: &mut Context, peers: &mut Peers, from: ConnectionId, ids: &[Hash256]) {
+    pub(super) fn on_request(&mut self, cx: &mut Context, peers: &mut Peers, from: ConnectionId, ids: &[Hash256]) {
         let Some(peer) = peers.get_mut(&from) else { return };
         let mut requested = SmallSet::default();
         let mut found = Vec::new();
         let mut gone = Vec::new();
         for id in ids.iter().filter(|id| requested.insert(*id)) {
             match self.recent.get(id) {
-                Some(message) => found.push(message),
+                Some(message) => found.push(Item { id: *id, bytes: encoded_len(message), is_own: false }),
                 None => gone.push(*id),
             }
         }
@@ -229,8 +266,10 @@ impl PublishRelay {
         if !gone.is_empty() && !is_older(peer) {
             peers.send(cx, from, Message::NotFound { ids: gone });
         }
-        for message in found {
-            peers.serve(cx, from, message.clone());
+        for item in found {
+            if peers.charge_served(cx, from, item.bytes) && !self.gossip.enqueue_answer(cx, item, from) {
+                self.send(cx, peers, &item.id, vec![from]);
+            }
         }
     }
 }

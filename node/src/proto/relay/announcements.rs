@@ -9,24 +9,14 @@ use super::Relay;
 use crate::chain::{Hash256, Mempool, Transaction, TxId};
 use crate::proto::config::RelayMode;
 use crate::proto::context::Context;
-use crate::proto::feed::Feed;
-use crate::proto::gossip::{Audience, Batches, Route};
+use crate::proto::feed::{Feed, Stage};
+use crate::proto::gossip::{Audience, Deliveries, Item, Route};
 use crate::proto::limits::TRANSACTIONS_BYTES;
 use crate::proto::payments::Origin;
-use crate::proto::peers::{Peer, Peers};
+use crate::proto::peers::Peers;
 use crate::proto::timers::Timer;
 use crate::proto::{ConnectionId, Time};
 use crate::wire::Message;
-
-/// How a new transaction reaches a peer.
-fn route(peer: &Peer, mode: RelayMode, origin: Origin, now: Time) -> Route {
-    let audience = if origin == Origin::Peer { Audience::Willing } else { Audience::All };
-    match mode {
-        RelayMode::Push => Route::InFull,
-        RelayMode::Announce => Route::Id,
-        RelayMode::Mixed => Feed::Transactions.route(peer, audience, now),
-    }
-}
 
 /// The transactions that are sent next. [`Timer::Announce`] is set while there are any.
 #[derive(Default)]
@@ -54,27 +44,39 @@ impl Relay {
 
     /// Sends the collected transactions to the peers that still lack them.
     pub(crate) fn send_batch(&mut self, cx: &mut Context, peers: &mut Peers, mempool: &Mempool) {
-        let mode = cx.config.relay.mode();
         let now = cx.now;
-        let mut in_full = Batches::default();
-        let mut by_id = Batches::default();
+        let mut deliveries = Deliveries::default();
         // Some may have been mined meanwhile.
         for (id, origin) in std::mem::take(&mut self.batch.transactions).into_iter().filter(|(id, _)| mempool.contains(id)) {
-            let id = Hash256(id.0);
-            let receivers = self.gossip.spread(cx, peers, &id, |peer| route(peer, mode, origin, now));
-            in_full.add(id, &receivers.in_full);
-            by_id.add(id, &receivers.by_id);
+            let item = Item { id: Hash256(id.0), bytes: Transaction::SIZE, is_own: origin != Origin::Peer };
+            match cx.config.relay.mode() {
+                RelayMode::Push => self.gossip.flood(peers, item, Route::InFull, now, &mut deliveries),
+                RelayMode::Announce => self.gossip.flood(peers, item, Route::Id, now, &mut deliveries),
+                RelayMode::Mixed => {
+                    let audience = if item.is_own { Audience::All } else { Audience::Willing };
+                    self.gossip.spread(cx, peers, item, |peer| Feed::Transactions.route(peer, audience, now), &mut deliveries);
+                }
+            }
         }
-        if !in_full.is_empty() || !by_id.is_empty() {
+        if !deliveries.is_empty() || self.gossip.has_queued() {
             self.batch.earliest = now + cx.config.push_delay();
         }
+        self.deliver(cx, peers, mempool, deliveries);
+    }
 
-        for (ids, to) in in_full.into_groups() {
+    /// Sends the transactions and ids that gossip has chosen.
+    pub(crate) fn deliver(&self, cx: &mut Context, peers: &mut Peers, mempool: &Mempool, deliveries: Deliveries) {
+        for (ids, to) in deliveries.in_full.into_groups() {
             push(cx, peers, mempool, &ids, &to);
         }
-        for (ids, to) in by_id.into_groups() {
+        for (ids, to) in deliveries.by_id.into_groups() {
             self.gossip.announce(cx, peers, &ids, &to);
         }
+    }
+
+    /// Sends a batch of late announcements, without the transactions that have been mined meanwhile.
+    pub(crate) fn announce_late(&mut self, cx: &mut Context, peers: &mut Peers, mempool: &Mempool, stage: Stage) {
+        self.gossip.on_late_timer(cx, peers, stage, &|id| mempool.contains(&TxId(id.0)));
     }
 
     /// Announces transactions to a new peer.
@@ -139,7 +141,10 @@ fn push(cx: &mut Context, peers: &mut Peers, mempool: &Mempool, ids: &[Hash256],
     for part in ids.chunks(TRANSACTIONS_BYTES / Transaction::SIZE) {
         let mut transactions = Vec::with_capacity(part.len());
         transactions.extend(part.iter().filter_map(|id| mempool.get(&TxId(id.0)).copied()));
-        peers.broadcast(cx, to.to_vec(), Message::Transactions { transactions });
+        // Queued ones may have been mined meanwhile.
+        if !transactions.is_empty() {
+            peers.broadcast(cx, to.to_vec(), Message::Transactions { transactions });
+        }
     }
 }
 

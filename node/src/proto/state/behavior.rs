@@ -2,7 +2,7 @@
 
 use super::State;
 use crate::chain::NodeId;
-use crate::proto::{ConnectionId, Input, Output, Time};
+use crate::proto::{Backlog, ConnectionId, Input, Output, Time};
 use crate::wire::Message;
 use std::any::Any;
 use std::sync::Arc;
@@ -20,11 +20,17 @@ pub trait NodeBehavior: Send {
     /// node counts each message only when it ends.
     fn count_arriving(&mut self, _now: Time, _connection: ConnectionId, _bytes: usize) {}
     /// Reports a message that the connection's outbox has dropped, because it was too old or there was no room. Drivers report those of
-    /// [low priority](crate::proto::Priority::Low), and requests for published messages. Whoever waits for any other has a timeout.
+    /// [low priority](crate::proto::Priority::Low), and requests. Whoever waits for any other has a timeout.
     ///
     /// The node may set a timer, so a driver reads [`next_deadline`](Self::next_deadline) again afterwards. If a wrapper doesn't pass
     /// this on, its node assumes that the message was sent.
     fn on_dropped(&mut self, _now: Time, _connection: ConnectionId, _message: &Message) {}
+    /// Reports a change in what a connection's outbox is holding back. Messages that leave at once need no report, and the last report
+    /// of a backlog is the default one.
+    ///
+    /// The node may set a timer, so a driver reads [`next_deadline`](Self::next_deadline) again afterwards. If a wrapper doesn't pass
+    /// this on, its node assumes that nothing waits, and notices a full line only by its late pongs.
+    fn on_backlog(&mut self, _now: Time, _connection: ConnectionId, _backlog: Backlog) {}
     /// The time at which the node needs [`Input::Deadline`]; [`Time::MAX`] for never.
     fn next_deadline(&self) -> Time;
     /// The state machine, or the wrapped one.

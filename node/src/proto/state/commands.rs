@@ -113,10 +113,13 @@ impl State {
     }
 
     fn shut_down(&mut self) {
-        let Self { cx, peers, .. } = self;
-        if std::mem::replace(&mut cx.stopping, true) {
+        if std::mem::replace(&mut self.cx.stopping, true) {
             return;
         }
+        // Own items that haven't left yet would be lost. A closing connection still sends what is in its outbox.
+        self.send_queued(usize::MAX);
+
+        let Self { cx, peers, .. } = self;
         self.miner.stop(cx);
         self.discovery.save(cx, peers);
         peers.disconnect_all(cx, &DisconnectReason::ShuttingDown, |_| true);

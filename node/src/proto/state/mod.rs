@@ -3,7 +3,7 @@
 //! `blocks` handles changes of the chain, `commands` carries out commands, `connections` handles new and ended connections,
 //! `messages` checks the rate of messages from peers and dispatches them, `payments` connects the payments with the relay and the
 //! store, `protocols` does so for custom protocols, `decisions` carries out what they decide about the chain, `repairs` gets back
-//! what gossip has lost, and `behavior` is the interface through which drivers run a node.
+//! what gossip has lost, `send_queue` fills a limited uplink, and `behavior` is the interface through which drivers run a node.
 
 mod behavior;
 mod blocks;
@@ -14,6 +14,7 @@ mod messages;
 mod payments;
 mod protocols;
 mod repairs;
+mod send_queue;
 
 pub use behavior::{BehaviorWrapper, NodeBehavior, Order};
 
@@ -37,7 +38,8 @@ use super::sync::Synchronizer;
 use super::timers::Timer;
 use super::traversal::Traversal;
 use super::{
-    Command, Config, ConnectionId, Counters, Failure, Input, LookedUp, Mining, Output, Reachability, Time, VerifiedRecords,
+    Backlog, Command, Config, ConnectionId, Counters, Failure, Input, LookedUp, Mining, Output, Reachability, Time,
+    VerifiedRecords,
 };
 use crate::chain::limits::{MAX_BODIES, POOL_TRANSACTIONS};
 use crate::chain::{KeyPair, Ledger, Mempool, NodeId};
@@ -351,8 +353,9 @@ impl State {
             Timer::Fetch(Feed::Transactions) => self.relay.gossip.fetcher.on_timer(cx, peers),
             Timer::Fetch(Feed::Published) => self.protocols.gossip_mut().fetcher.on_timer(cx, peers),
             Timer::Announce => self.relay.send_batch(cx, peers, &self.mempool),
-            Timer::AnnounceLate(Feed::Transactions) => self.relay.gossip.on_late_timer(cx, peers),
-            Timer::AnnounceLate(Feed::Published) => self.protocols.gossip_mut().on_late_timer(cx, peers),
+            Timer::AnnounceLate(Feed::Transactions, stage) => self.relay.announce_late(cx, peers, &self.mempool, stage),
+            Timer::AnnounceLate(Feed::Published, stage) => self.protocols.announce_late(cx, peers, stage),
+            Timer::SendQueued => self.send_queued(self.peers.uplink_room(&self.cx)),
             Timer::Share => self.relay.on_share_timer(cx, peers, &self.sync.ledger),
             Timer::Repair => self.repair(),
             Timer::Dial => self.discovery.on_dial_timer(cx, peers),
@@ -541,6 +544,11 @@ impl NodeBehavior for State {
     fn on_dropped(&mut self, now: Time, connection: ConnectionId, message: &Message) {
         self.cx.now = now;
         self.note_dropped(connection, message);
+    }
+
+    fn on_backlog(&mut self, now: Time, connection: ConnectionId, backlog: Backlog) {
+        self.cx.now = now;
+        self.note_backlog(connection, backlog);
     }
 
     fn next_deadline(&self) -> Time {

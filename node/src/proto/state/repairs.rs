@@ -58,8 +58,10 @@ impl State {
     /// An outbox has dropped a message. Whatever it announced, contained or requested gets another chance.
     pub(super) fn note_dropped(&mut self, connection: ConnectionId, message: &Message) {
         let Self { cx, peers, relay, protocols, mempool, .. } = self;
-        if !peers.get(&connection).is_some_and(|peer| peer.is_ready()) {
-            return;
+        let Some(peer) = peers.get_mut(&connection).filter(|peer| peer.is_ready()) else { return };
+        if message.kind().is_request() && !matches!(message, Message::GetData { .. }) {
+            // Synchronization has given up the request by now, and the peer never saw it.
+            peer.ping.take_unanswered();
         }
 
         relay.on_dropped(cx, peers, mempool, connection, message);

@@ -247,7 +247,7 @@ impl Synchronizer {
         if is_owed && sync.overdue_blocks.len() < KNOWN_BLOCKS_PER_PEER && sync.overdue_blocks.insert(id) {
             cx.set_timer(ANSWER_TIMEOUT, Timer::OverdueBlock(id, connection));
         }
-        peer.note_request(false);
+        peer.note_timeout(waited, cx.now);
     }
 
     /// Requests the block that is validated next from another peer if it takes much longer than others. It delays all blocks after

@@ -169,12 +169,13 @@ impl Synchronizer {
             }
             Delay::Unanswered => {
                 let is_excused = pending.may_be_answered;
+                let timeout = pending.timeout;
                 if is_excused {
                     peer.sync.check.unanswered = 0;
                 }
                 peer.sync.headers_request = None;
                 peer.sync.flow.stall();
-                peer.note_request(false);
+                peer.note_timeout(timeout, cx.now);
                 self.end_claim(cx, peers, connection);
                 if !is_excused {
                     peers.on_request_timeout(cx, connection);

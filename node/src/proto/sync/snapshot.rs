@@ -215,7 +215,7 @@ impl Synchronizer {
         });
         for connection in &late {
             if let Some(peer) = peers.get_mut(connection) {
-                peer.note_request(false);
+                peer.note_timeout(STATE_PART_TIMEOUT, cx.now);
             }
         }
         // If everyone is late, this node's own connection is slow.

@@ -22,7 +22,7 @@ impl Gossiper {
         Self::with(Config { timing: Timing::PUBLIC, discovery: Discovery::FIXED, ..Config::default() }, feed, peers)
     }
 
-    fn with(config: Config, feed: Feed, peers: u8) -> Self {
+    pub(super) fn with(config: Config, feed: Feed, peers: u8) -> Self {
         let mut test = TestNode::new(config);
         let capabilities = Capabilities(Capabilities::PEER.0 | Capabilities::PROMPT_FETCHES.0 | Capabilities::ANNOUNCE_ONLY.0);
         for n in 1..=peers {
@@ -69,7 +69,7 @@ impl Gossiper {
         self.item(number).1
     }
 
-    fn announce(&mut self, from: u64, number: u64) {
+    pub(super) fn announce(&mut self, from: u64, number: u64) {
         self.test.receive(from, self.feed.announcement(&[self.id(number)]));
     }
 
@@ -78,7 +78,7 @@ impl Gossiper {
     }
 
     /// Removes what was sent to a peer, and returns whether that includes a request for the item.
-    fn has_asked(&mut self, to: u64, number: u64) -> bool {
+    pub(super) fn has_asked(&mut self, to: u64, number: u64) -> bool {
         let request = self.feed.request(&[self.id(number)]);
         self.test.take_sent(to).iter().any(|message| **message == request)
     }

@@ -13,6 +13,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 mod answers;
+mod backlog;
 mod batches;
 mod catch_up;
 mod claims;

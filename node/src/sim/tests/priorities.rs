@@ -3,7 +3,7 @@
 use crate::chain::TxId;
 use crate::proto::Priority::{Low, Normal};
 use crate::proto::limits::{OUTBOX_AGE, OUTBOX_MESSAGES};
-use crate::proto::{Bandwidth, ConnectionId, Input, Output, Priority};
+use crate::proto::{Backlog, Bandwidth, ConnectionId, Input, Output, Priority};
 use crate::sim::*;
 use crate::wire::{Message, encoded_len};
 use std::sync::Mutex;
@@ -25,6 +25,7 @@ struct Log {
     received_low: usize,
     dropped: Vec<(ConnectionId, Message)>,
     deadlines: usize,
+    backlogs: Vec<(ConnectionId, Backlog)>,
 }
 
 /// Carries out the outputs that it gets as orders, and logs what happens.
@@ -60,6 +61,10 @@ impl NodeBehavior for Script {
     fn on_dropped(&mut self, now: Time, connection: ConnectionId, message: &Message) {
         self.log.lock().unwrap().dropped.push((connection, message.clone()));
         self.deadline = now;
+    }
+
+    fn on_backlog(&mut self, _: Time, connection: ConnectionId, backlog: Backlog) {
+        self.log.lock().unwrap().backlogs.push((connection, backlog));
     }
 
     fn next_deadline(&self) -> Time {
@@ -221,4 +226,28 @@ fn dropped_messages_of_low_priority_are_reported() {
         star.sim.run_for(OUTBOX_AGE);
     }
     assert_eq!(star.log(SENDER).dropped, vec![dropped; 3]);
+}
+
+#[test]
+fn backlog_is_reported_with_its_cause_until_it_ends() {
+    let mut star = Star::new(2, Some(RATE), None);
+    star.send(1, Low, SHORT, 1);
+    star.sim.run_for(SECOND);
+    assert_eq!(star.log(SENDER).backlogs, [], "the line was idle");
+
+    star.sim.set_cut(SENDER, 2, true);
+    star.send(1, Low, LONG, 1);
+    star.send(2, Low, SHORT, 1);
+    star.sim.run_for(SECOND);
+
+    let reports = |peer| {
+        let connection = star.connection(peer);
+        let backlogs = star.log(SENDER).backlogs.clone();
+        backlogs.into_iter().filter(|(other, _)| *other == connection).map(|(_, backlog)| backlog).collect::<Vec<_>>()
+    };
+    let open = reports(1);
+    assert!(open[0].bytes > LONG / 2);
+    assert!(open.iter().all(|backlog| !backlog.is_link_full));
+    assert_eq!(open.last(), Some(&Backlog::default()));
+    assert_eq!(reports(2).last().map(|backlog| backlog.is_link_full), Some(true));
 }

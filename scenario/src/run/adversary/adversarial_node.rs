@@ -5,7 +5,7 @@ use rand::rngs::ChaCha8Rng;
 use rand::{Rng, SeedableRng};
 use rumormill_node::chain::{Block, MiningJob, Template};
 use rumormill_node::proto::{
-    Command, ConnectionId, Counters, Event, Input, NodeBehavior, Order, Output, Priority, State, Time, shortened,
+    Backlog, Command, ConnectionId, Counters, Event, Input, NodeBehavior, Order, Output, Priority, State, Time, shortened,
 };
 use rumormill_node::small_map::SmallMap;
 use rumormill_node::small_set::SmallSet;
@@ -319,6 +319,10 @@ impl<N: NodeBehavior> NodeBehavior for AdversarialNode<N> {
 
     fn on_dropped(&mut self, now: Time, connection: ConnectionId, message: &Message) {
         self.node.on_dropped(now, connection, message);
+    }
+
+    fn on_backlog(&mut self, now: Time, connection: ConnectionId, backlog: Backlog) {
+        self.node.on_backlog(now, connection, backlog);
     }
 
     fn next_deadline(&self) -> Time {

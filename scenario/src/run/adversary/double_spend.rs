@@ -9,7 +9,8 @@ use crate::preset::AttackKind;
 use crate::run::node_factory::connect_block;
 use rumormill_node::chain::{Block, BlockId, KeyPair, Ledger, MiningJob, PaymentStatus, Transaction, Transfer, TxId};
 use rumormill_node::proto::{
-    BehaviorWrapper, Command, ConnectionId, DoubleSpend, DoubleSpendStage, Event, Input, NodeBehavior, Order, Output, State, Time,
+    Backlog, BehaviorWrapper, Command, ConnectionId, DoubleSpend, DoubleSpendStage, Event, Input, NodeBehavior, Order, Output,
+    State, Time,
 };
 use rumormill_node::wire::Message;
 use std::collections::BTreeSet;
@@ -293,6 +294,10 @@ impl NodeBehavior for DoubleSpender {
 
     fn on_dropped(&mut self, now: Time, connection: ConnectionId, message: &Message) {
         self.node.on_dropped(now, connection, message);
+    }
+
+    fn on_backlog(&mut self, now: Time, connection: ConnectionId, backlog: Backlog) {
+        self.node.on_backlog(now, connection, backlog);
     }
 
     fn next_deadline(&self) -> Time {

@@ -8,7 +8,7 @@ use super::limits::{REQUESTED_HASH_RATE_PERCENT, REQUESTED_SPAM};
 use super::spam::Spam;
 use crate::state::model::Misconduct;
 use rumormill_node::chain::KeyPair;
-use rumormill_node::proto::{BehaviorWrapper, ConnectionId, Event, Input, NodeBehavior, Order, Output, State, Time};
+use rumormill_node::proto::{Backlog, BehaviorWrapper, ConnectionId, Event, Input, NodeBehavior, Order, Output, State, Time};
 use rumormill_node::wire::Message;
 use std::sync::Arc;
 
@@ -90,6 +90,10 @@ impl NodeBehavior for Switchable {
 
     fn on_dropped(&mut self, now: Time, connection: ConnectionId, message: &Message) {
         self.adversary.on_dropped(now, connection, message);
+    }
+
+    fn on_backlog(&mut self, now: Time, connection: ConnectionId, backlog: Backlog) {
+        self.adversary.on_backlog(now, connection, backlog);
     }
 
     fn next_deadline(&self) -> Time {

@@ -3,12 +3,13 @@
 //! These scenarios are harsher than the others, and cross the nodes' limits. After their faults, the traffic stops and a connected *core*
 //! of the nodes works again. All others stay broken, so that no lucky restart repairs anything. The core then has to keep the
 //! `promises` within [`Trial::healing_time`]. In some trials, nodes prune their blocks, or their `disk` fails to read them.
-//! Some end with a `flood` of published messages.
+//! Some end with a `flood` of published messages. In the trials of `load`, the lines are full and the traffic doesn't stop.
 //!
 //! To repeat one seed: `SEEDS=7..8 cargo test --test integration by_hand_many_networks_heal -- --ignored --nocapture`
 
 mod disk;
 mod flood;
+mod load;
 mod promises;
 mod run;
 mod trial;
@@ -31,6 +32,12 @@ fn check_seeds(seeds: impl IntoIterator<Item = u64>) {
     assert!(failures.is_empty(), "these seeds don't heal: {failures:?}");
 }
 
+fn check_loads(trials: impl IntoIterator<Item = load::Trial>) {
+    let failures: Vec<_> =
+        trials.into_iter().filter_map(|trial| Some(format!("{trial:?} fails {}", trial.play().err()?))).collect();
+    assert!(failures.is_empty(), "{}", failures.join("\n"));
+}
+
 fn seeds_from_environment() -> Option<Range<u64>> {
     let seeds = std::env::var("SEEDS").ok()?;
     let (first, end) = seeds.split_once("..").expect("SEEDS is a range, such as 0..10");
@@ -48,6 +55,18 @@ fn networks_heal() {
 #[ignore = "slow: .ci/run runs it"]
 fn more_networks_heal() {
     check_seeds(0..60);
+}
+
+/// A single payer, whose network is split.
+#[test]
+fn load_is_carried_again_after_a_fault() {
+    check_loads(load::Trial::all().into_iter().take(1));
+}
+
+#[test]
+#[ignore = "slow: .ci/run runs it"]
+fn every_load_is_carried_again_after_every_fault() {
+    check_loads(load::Trial::all());
 }
 
 #[test]

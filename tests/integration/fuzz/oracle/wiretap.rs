@@ -3,7 +3,7 @@
 use super::diary::Diary;
 use super::tally::Tally;
 use rumormill_node::chain::{BlockId, NodeId, Tip};
-use rumormill_node::proto::{Command, ConnectionId, Event, Input, NodeBehavior, Output, Priority, State, Time};
+use rumormill_node::proto::{Backlog, Command, ConnectionId, Event, Input, NodeBehavior, Output, Priority, State, Time};
 use rumormill_node::wire::{Capabilities, Message, encoded_len};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex};
@@ -141,6 +141,10 @@ impl NodeBehavior for Wiretap {
 
     fn on_dropped(&mut self, now: Time, connection: ConnectionId, message: &Message) {
         self.node.on_dropped(now, connection, message);
+    }
+
+    fn on_backlog(&mut self, now: Time, connection: ConnectionId, backlog: Backlog) {
+        self.node.on_backlog(now, connection, backlog);
     }
 
     fn next_deadline(&self) -> Time {

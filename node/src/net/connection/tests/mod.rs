@@ -68,15 +68,17 @@ impl Endpoint {
 
     /// Receives the next input and releases its permit, as the node task does.
     async fn next(&mut self) -> Input {
-        if self.items.is_empty() {
-            let mut received = Vec::new();
-            self.inbox.recv_many(&mut received, 100).await;
-            self.items.extend(received);
-        }
-        let queued = self.items.pop_front().expect("the inbox is closed");
-        match queued.item {
-            Item::Input(input) => input,
-            Item::Connected { .. } | Item::TransportMismatch { .. } | Item::Warning(_) => panic!("an unexpected item"),
+        loop {
+            if self.items.is_empty() {
+                let mut received = Vec::new();
+                self.inbox.recv_many(&mut received, 100).await;
+                self.items.extend(received);
+            }
+            match self.items.pop_front().expect("the inbox is closed").item {
+                Item::Input(input) => return input,
+                Item::Backlog(_) => {}
+                Item::Connected { .. } | Item::TransportMismatch { .. } | Item::Warning(_) => panic!("an unexpected item"),
+            }
         }
     }
 

@@ -1,0 +1,231 @@
+//! Chooses what a limited uplink sends, as late as possible.
+//!
+//! A new item waits here with the peers that are to get it. Whenever the uplink has room, the item that has been sent least often goes
+//! to one more of them. Meanwhile, those peers pass it on, and their announcements cancel the other copies. So a full uplink sends each
+//! item about once, and an idle one sends it to all.
+//!
+//! Two kinds of copy are certainly needed, and go first: the first one of an own item, and an answer to a request. The others expire,
+//! and their peers get a late announcement instead. An id counts as a copy here, because its peer may request the item.
+
+use super::{Deliveries, Gossip, Item, Route};
+use crate::chain::Hash256;
+use crate::proto::context::Context;
+use crate::proto::feed::Feed;
+use crate::proto::limits::{LATE_ANNOUNCEMENT, LONGEST_FETCH, PUBLICATIONS, SEEN_IDS, UPLINK_QUEUE};
+use crate::proto::peers::{Peer, Peers};
+use crate::proto::timers::Timer;
+use crate::proto::{ConnectionId, Time};
+use rand::RngExt;
+use std::collections::VecDeque;
+
+/// Optional copies get the time of this many uploads before they expire, in which the holders of an item can double a few times.
+const LIFETIME_UPLOADS: u32 = 8;
+/// The ids of an item that are sent in the time of one upload. Many of their peers are already getting it elsewhere.
+const IDS_PER_UPLOAD: u32 = 3;
+
+/// The peers that may still need an item, the next one last.
+pub(super) type Receivers = Vec<(ConnectionId, Route)>;
+
+#[derive(Default)]
+pub(super) struct SendQueue {
+    /// The oldest first.
+    needed: VecDeque<Needed>,
+    /// The oldest first.
+    optional: Vec<Optional>,
+    /// How many items the node has spread.
+    items: usize,
+}
+
+/// A copy that nobody else will send.
+struct Needed {
+    item: Item,
+    /// [`SendQueue::items`] when it was queued.
+    number: usize,
+    reason: Reason,
+}
+
+enum Reason {
+    /// The item has started here, and hasn't left yet.
+    FirstCopy(Receivers),
+    Request(ConnectionId),
+}
+
+/// The copies of an item that other nodes have too.
+struct Optional {
+    item: Item,
+    to: Receivers,
+    /// How many of them have been sent.
+    sent: usize,
+    /// When those would have left the uplink. The next one waits for that.
+    next_copy: Time,
+    expires: Time,
+}
+
+impl SendQueue {
+    pub(super) fn sizes(&self, feed: Feed) -> [(&'static str, usize, usize); 2] {
+        [
+            ("needed copies in the send queue", self.needed.len(), 2 * feed.longest_wait()),
+            ("optional items in the send queue", self.optional.len(), feed.backlog()),
+        ]
+    }
+}
+
+impl Gossip {
+    pub(in crate::proto) fn has_queued(&self) -> bool {
+        !self.queue.needed.is_empty() || !self.queue.optional.is_empty()
+    }
+
+    /// Queues the copies of a new item. That may push old ones out of the queue, and into `deliveries`.
+    pub(super) fn enqueue(
+        &mut self,
+        cx: &mut Context,
+        peers: &Peers,
+        item: Item,
+        mut to: Receivers,
+        deliveries: &mut Deliveries,
+    ) {
+        // A peer that always got the first copy would have to pass on everything.
+        if to.len() > 1 {
+            let first = cx.rng.random_range(0..to.len());
+            to.rotate_left(first);
+        }
+
+        self.queue.items += 1;
+        if item.is_own {
+            self.queue.needed.push_back(Needed { item, number: self.queue.items, reason: Reason::FirstCopy(to) });
+        } else {
+            self.add_optional(cx, peers, item, to, Time(0));
+        }
+
+        while self.queue.needed.front().is_some_and(|oldest| self.queue.items - oldest.number >= self.feed.longest_wait()) {
+            self.choose_needed(cx, peers, deliveries);
+        }
+        cx.timers.set(cx.now, Timer::SendQueued);
+    }
+
+    /// Queues the answer to a request. Returns `false` if the caller has to send it, because the uplink has no limit or too much waits.
+    ///
+    /// In their outboxes, long answers would share the uplink, and all be late. From here, the first is complete, and spreading, early.
+    pub(in crate::proto) fn enqueue_answer(&mut self, cx: &mut Context, item: Item, to: ConnectionId) -> bool {
+        if cx.config.bandwidth.total.is_none() || self.queue.needed.len() >= self.feed.longest_wait() {
+            return false;
+        }
+        self.queue.needed.push_back(Needed { item, number: self.queue.items, reason: Reason::Request(to) });
+        cx.timers.set(cx.now, Timer::SendQueued);
+        true
+    }
+
+    fn add_optional(&mut self, cx: &mut Context, peers: &Peers, item: Item, to: Receivers, next_copy: Time) {
+        if to.is_empty() || self.queue.optional.len() >= self.feed.backlog() {
+            return self.announce_late(cx, peers, item.id);
+        }
+
+        // Peers that learned of an own item before it has spread would all fetch it here.
+        let delay = if item.is_own { LATE_ANNOUNCEMENT } else { self.prompt_interval(cx, peers) };
+        let lifetime = delay + cx.config.upload_time(item.bytes) * LIFETIME_UPLOADS;
+        let expires = cx.now + lifetime.min(LONGEST_FETCH);
+        self.queue.optional.push(Optional { item, to, sent: 0, next_copy, expires });
+    }
+
+    /// Adds the oldest needed copy to `deliveries`. Returns its bytes, or `None` if none waits.
+    pub(in crate::proto) fn choose_needed(
+        &mut self,
+        cx: &mut Context,
+        peers: &Peers,
+        deliveries: &mut Deliveries,
+    ) -> Option<usize> {
+        let Needed { item, reason, .. } = self.queue.needed.pop_front()?;
+        let mut to = match reason {
+            Reason::FirstCopy(to) => to,
+            Reason::Request(connection) => {
+                deliveries.answers.push((connection, item.id));
+                return Some(item.bytes);
+            }
+        };
+
+        // Even a large item leaves in full. No peer can have it, and an id would leave room that its answer is going to need.
+        let first = self.inventory.take_receiver(peers, &item.id, &mut to);
+        let bytes = first.map_or(0, |(connection, _)| deliveries.add(item, connection, Route::InFull));
+        self.add_optional(cx, peers, item, to, next_copy(cx, item, Route::InFull, Time(0)));
+        Some(bytes)
+    }
+
+    /// The fewest optional copies that an item has had, among those whose next copy is due.
+    pub(in crate::proto) fn fewest_copies(&self, now: Time) -> Option<usize> {
+        let due = self.queue.optional.iter().filter(|optional| !optional.to.is_empty() && optional.next_copy <= now);
+        due.map(|optional| optional.sent).min()
+    }
+
+    /// Adds another copy of each item that has had this many to `deliveries`, the oldest first, for as long as there is `room`.
+    pub(in crate::proto) fn choose_optional(
+        &mut self,
+        cx: &Context,
+        peers: &Peers,
+        copies: usize,
+        room: &mut usize,
+        deliveries: &mut Deliveries,
+    ) {
+        for optional in &mut self.queue.optional {
+            if *room > 0
+                && optional.sent == copies
+                && optional.next_copy <= cx.now
+                && let Some((connection, route)) = self.inventory.take_receiver(peers, &optional.item.id, &mut optional.to)
+            {
+                *room = room.saturating_sub(deliveries.add(optional.item, connection, route));
+                optional.sent += 1;
+                optional.next_copy = next_copy(cx, optional.item, route, optional.next_copy);
+            }
+        }
+    }
+
+    /// Hands the items that are sent or have expired over to the late announcements, and sets the timer for the others.
+    pub(in crate::proto) fn expire_queued(&mut self, cx: &mut Context, peers: &Peers) {
+        let mut optional = std::mem::take(&mut self.queue.optional);
+        optional.retain(|optional| {
+            let has_ended = optional.to.is_empty() || optional.expires <= cx.now;
+            if has_ended {
+                self.announce_late(cx, peers, optional.item.id);
+            }
+            !has_ended
+        });
+
+        // A copy that is due waits for room, which the driver reports.
+        let times = optional.iter().flat_map(|optional| [optional.next_copy, optional.expires]);
+        if let Some(next) = times.filter(|time| *time > cx.now).min() {
+            cx.timers.set(next, Timer::SendQueued);
+        }
+        self.queue.optional = optional;
+    }
+}
+
+impl super::Inventory {
+    /// Removes the next peer that still lacks an item from `to`, and counts it as a holder.
+    fn take_receiver(&mut self, peers: &Peers, id: &Hash256, to: &mut Receivers) -> Option<(ConnectionId, Route)> {
+        let mut holders = self.holders(id);
+        while let Some((connection, route)) = to.pop() {
+            if peers.get(&connection).is_some_and(Peer::is_ready)
+                && holders.as_mut().is_none_or(|holders| holders.add(connection))
+            {
+                return Some((connection, route));
+            }
+        }
+        None
+    }
+}
+
+impl Feed {
+    /// After this many newer items, a needed copy goes to its outbox even without room, before the node forgets the item.
+    fn longest_wait(self) -> usize {
+        match self {
+            Self::Transactions => SEEN_IDS / 2,
+            Self::Published => PUBLICATIONS / 2,
+        }
+    }
+}
+
+/// When the copy after one that was `due` may leave. Several copies that fit into the uplink's queue leave together.
+fn next_copy(cx: &Context, item: Item, route: Route, due: Time) -> Time {
+    let earliest = Time(cx.now.0.saturating_sub(UPLINK_QUEUE.as_micros() as u64));
+    let upload = cx.config.upload_time(item.bytes);
+    due.max(earliest) + if route == Route::InFull { upload } else { upload / IDS_PER_UPLOAD }
+}
