@@ -376,7 +376,7 @@ fn transfers_that_slow_links_delay_are_reported() {
         BUSY.replace("1m", "5s").replace("4s", "2m").replace("transactions_per_second = 80", "transactions_per_second = 20");
     let (_, submitted, limits) = run(&text);
     assert_eq!(limits, [""; 0], "{submitted}");
-    let slow = format!("{text}[links]\nbandwidth = \"10 kbit/s\"\n");
+    let slow = format!("{text}[links]\nbandwidth = \"6 kbit/s\"\n");
     let (_, submitted, limits) = run(&slow);
     let expected = format!("of {submitted} submitted payments are not on the main chain, although blocks had room for them");
     assert!(limits.len() == 1 && limits[0].contains(&expected), "{limits:?}");

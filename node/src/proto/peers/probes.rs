@@ -15,8 +15,6 @@ use std::time::Duration;
 const PROBE_BYTES: usize = 8 << 10;
 /// The least time between two probes.
 const PROBE_INTERVAL: Duration = Duration::from_secs(1);
-/// By how much consecutive probes may exceed the round trip of the idle link, or by that round trip if it's longer.
-const SHORT_QUEUE: Duration = Duration::from_millis(150);
 /// A probe counts with at most this round trip, or that of the idle link, so that an outage doesn't distort the estimate.
 const LONGEST_TRIP: Duration = Duration::from_secs(2);
 /// Time from a late probe to the next one.
@@ -65,13 +63,8 @@ impl Probes {
             *idle_trip += LONGEST_QUEUE / 4;
         }
 
-        // A single slow probe may have met a lost packet. Two in a row have met a queue, even if it's short.
-        let short_queue = (*idle_trip).clamp(SHORT_QUEUE, LONGEST_QUEUE);
-        let was_slow = self.round_trip.is_some_and(|trip| trip > *idle_trip + short_queue);
-        let allowed = if was_slow { short_queue } else { LONGEST_QUEUE };
-
         let nonce = cx.next_request();
-        self.probe = Some(Probe { nonce, deadline: cx.now + *idle_trip + allowed, follows_late_one });
+        self.probe = Some(Probe { nonce, deadline: cx.now + *idle_trip + LONGEST_QUEUE, follows_late_one });
         self.last_probe = cx.now;
         self.pushed = 0;
         Some(nonce)

@@ -147,35 +147,3 @@ fn push(cx: &mut Context, peers: &mut Peers, mempool: &Mempool, ids: &[Hash256],
         }
     }
 }
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::proto::testing::Fixture;
-    use crate::proto::{Config, Direction};
-    use crate::wire::Capabilities;
-
-    #[test]
-    fn only_the_mixed_mode_tells_peers_apart() {
-        use Route::{Id, InFull, LateId};
-        let mut fixture = Fixture::new(Config::default());
-        let connection = fixture.add_peer(1, Direction::Inbound);
-        let now = fixture.cx.now;
-        let peer = fixture.peers.get_mut(&connection).unwrap();
-        let modes = [RelayMode::Push, RelayMode::Announce, RelayMode::Mixed];
-        let routes = |peer: &Peer, origin| modes.map(|mode| route(peer, mode, origin, now));
-
-        assert_eq!(routes(peer, Origin::Peer), [InFull, Id, Id], "an older node");
-
-        peer.capabilities.0 |= Capabilities::ANNOUNCE_ONLY.0;
-        assert_eq!(routes(peer, Origin::Peer), [InFull, Id, InFull]);
-
-        peer.relay.push.announce_only = true;
-        assert_eq!(routes(peer, Origin::Peer), [InFull, Id, LateId]);
-        assert_eq!(routes(peer, Origin::User), [InFull, Id, InFull]);
-        assert_eq!(routes(peer, Origin::Traffic), [InFull, Id, InFull]);
-
-        peer.capabilities = Capabilities(0);
-        assert!(!Feed::Transactions.is_relayed_to(peer));
-    }
-}

@@ -1,5 +1,6 @@
 use super::*;
 use crate::chain::{Hash256, Ledger, Mempool, Transaction};
+use crate::proto::feed::Stage;
 use crate::proto::limits::{FULL_LINKS, LATE_ANNOUNCEMENT, TRANSACTIONS_IN_FLIGHT};
 use crate::proto::payments::{Origin, Payments};
 use crate::proto::testing::{Fixture, peer_keys};
@@ -97,12 +98,29 @@ fn peers_get_transactions_in_full_until_they_decline() {
     // One of them announces it first. The other one missed it, and gets later ones in full.
     fixture.cx.now = fixture.cx.now + LATE_ANNOUNCEMENT;
     relay.on_announce(&mut fixture.cx, &mut fixture.peers, &mempool, connection(2), &[second.id()]);
-    relay.gossip.on_late_timer(&mut fixture.cx, &mut fixture.peers);
+    relay.announce_late(&mut fixture.cx, &mut fixture.peers, &mempool, Stage::Prompt);
     assert_eq!([2, 3].map(|n| kinds(&mut fixture, n)), [vec![], vec![Announce]]);
     relay.on_get_data(&mut fixture.cx, &mut fixture.peers, &mempool, connection(3), &[second.id()]);
     fixture.cx.now = fixture.cx.now + fixture.cx.config.timing.announce;
     receive(&mut fixture, &mut relay, &mut mempool, 1, pay(1, 1, 5, 1));
     assert_eq!([2, 3].map(|n| kinds(&mut fixture, n)), [vec![], vec![Transactions, Transactions]]);
+}
+
+#[test]
+fn explicit_modes_treat_all_peers_alike() {
+    for (is_pushed, kind) in [(true, MessageKind::Transactions), (false, MessageKind::Announce)] {
+        let (mut fixture, mut relay, mut mempool) = mixed_fixture(5);
+        fixture.cx.config.relay.push_transactions = is_pushed;
+        fixture.cx.config.relay.announce_transactions = !is_pushed;
+        fixture.peers.get_mut(&connection(3)).unwrap().relay.push.announce_only = true;
+        fixture.peers.get_mut(&connection(4)).unwrap().capabilities = Capabilities::RELAY;
+        fixture.peers.get_mut(&connection(5)).unwrap().capabilities = Capabilities(0);
+
+        receive(&mut fixture, &mut relay, &mut mempool, 1, pay(0, 0, 5, 1));
+        relay.send_batch(&mut fixture.cx, &mut fixture.peers, &mempool);
+        assert_eq!([2, 3, 4].map(|n| kinds(&mut fixture, n)), [[kind]; 3]);
+        assert_eq!(kinds(&mut fixture, 5), [], "it takes no transactions");
+    }
 }
 
 #[test]

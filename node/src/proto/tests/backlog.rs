@@ -276,11 +276,11 @@ fn link_that_both_ends_have_declined_gets_only_the_final_announcement() {
     for feed in FEEDS {
         let mut node = Gossiper::new(feed, 3);
         node.test.receive(3, feed.refusal());
+        node.deliver(1, 0);
         let peer = node.test.node.peers.get_mut(&connection(3)).unwrap();
         peer.relay.push.asked = Asked::ToAnnounce;
         peer.published.asked = Asked::ToAnnounce;
 
-        node.deliver(1, 0);
         node.wait(LATE_ANNOUNCEMENT / 2);
         assert_eq!(Sent::take(&mut node).by_id, [], "{feed:?}");
         node.wait(LATE_ANNOUNCEMENT);

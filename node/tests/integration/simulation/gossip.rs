@@ -12,7 +12,7 @@ const MEGABIT: u64 = 125_000;
 
 const MESSAGES: Load = Load { item: Item::Message(1_024), per_second: 10, sender: None };
 const PAYMENTS: Load = Load { item: Item::Payment, ..MESSAGES };
-const LARGE_MESSAGES: Load = Load { item: Item::Message(10_000), ..MESSAGES };
+const LARGE_MESSAGES: Load = Load { item: Item::Message(20_000), ..MESSAGES };
 
 fn public() -> Config {
     Config { timing: Timing::PUBLIC, ..Config::default() }
@@ -121,17 +121,17 @@ fn long_links_between_two_regions_keep_pushing() {
     }
 }
 
-/// A single link carries 12 of them a second.
+/// A single link carries 6 of them a second.
 #[test]
 fn large_messages_cross_slow_links_once() {
     for sender in [None, Some(12)] {
-        let load = Load { per_second: 16, sender, ..LARGE_MESSAGES };
+        let load = Load { per_second: 8, sender, ..LARGE_MESSAGES };
         let mut network = Network::new(random_links(16, 4, 10..=110), &Config::default());
         network.change_links(|delay| LinkConditions { bandwidth: Some(MEGABIT), ..with_latency(delay) });
 
-        let outcome = network.measure(load, 320);
+        let outcome = network.measure(load, 160);
         assert_within(&outcome, 3 * SECOND);
-        assert!(outcome.bytes_per_delivery < 11_000, "{outcome:?}");
+        assert!(outcome.bytes_per_delivery < 22_000, "{outcome:?}");
     }
 }
 
@@ -139,7 +139,7 @@ fn large_messages_cross_slow_links_once() {
 fn large_messages_fill_a_long_slow_line() {
     let mut network = Network::new(random_links(2, 1, 300..=300), &public());
     network.change_links(|delay| LinkConditions { bandwidth: Some(MEGABIT), ..with_latency(delay) });
-    assert_within(&network.measure(Load { per_second: 12, sender: Some(0), ..LARGE_MESSAGES }, 360), 3 * SECOND / 2);
+    assert_within(&network.measure(Load { per_second: 6, sender: Some(0), ..LARGE_MESSAGES }, 180), 3 * SECOND / 2);
 }
 
 /// The uplinks of the nodes with the most peers have no room for three copies of everything.

@@ -12,7 +12,7 @@ use std::time::Duration;
 const UPLINK: u64 = 32_000;
 /// What a link carries during [`Fault::SlowLinks`].
 const SLOW_LINK: u64 = 500;
-const MINER: Mining = Mining { tries_per_second: 50 };
+const MINER: Mining = Mining { tries_per_second: Mining::DEFAULT_TRIES };
 
 const WARM_UP_SECONDS: u32 = 15;
 const MEASURED_SECONDS: u32 = 15;
