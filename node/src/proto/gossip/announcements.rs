@@ -34,6 +34,7 @@ impl Gossip {
         }
     }
 
+    /// Announces an item to the peers that haven't got it by the time of their stage.
     pub(super) fn announce_late(&mut self, cx: &mut Context, peers: &Peers, id: Hash256) {
         self.add_late(cx, peers, Stage::Prompt, id);
     }

@@ -10,32 +10,54 @@ use std::time::Duration;
 
 #[derive(Default)]
 pub(super) struct LinkBacklog {
-    /// Bytes of low priority that wait for the shared uplink.
-    uplink_bytes: usize,
-    /// Since when bytes of low priority have been waiting for the link itself, without a break.
-    full_since: Option<Time>,
+    waiting: Waiting,
     /// When the last request that had to wait left the outbox; [`Time::MAX`] while one waits.
     request_left: Time,
 }
 
-impl LinkBacklog {
-    fn update(&mut self, backlog: Backlog, now: Time) {
-        if backlog.is_link_full && backlog.bytes > 0 {
-            self.uplink_bytes = 0;
-            self.full_since.get_or_insert(now);
-        } else {
-            self.uplink_bytes = backlog.bytes;
-            self.full_since = None;
-        }
-
-        self.request_left = if backlog.has_request { Time::MAX } else { self.request_left.min(now) };
-    }
+/// What the messages of low priority are waiting for.
+#[derive(Clone, Copy, Default)]
+enum Waiting {
+    #[default]
+    Nothing,
+    Link {
+        /// From when on they have waited without a break.
+        since: Time,
+    },
+    Uplink {
+        /// When the driver reported this.
+        since: Time,
+        bytes: usize,
+    },
 }
 
 impl Peer {
+    fn on_backlog(&mut self, backlog: Backlog, now: Time) {
+        let before = self.backlog.waiting;
+        self.backlog.waiting = match before {
+            _ if backlog.bytes == 0 => Waiting::Nothing,
+            Waiting::Link { .. } if backlog.is_link_full => before,
+            _ if backlog.is_link_full => Waiting::Link { since: now },
+            _ => Waiting::Uplink { since: now, bytes: backlog.bytes },
+        };
+        if let Waiting::Uplink { since, .. } = before {
+            self.probes.excuse_wait(since, now);
+        }
+
+        self.backlog.request_left = if backlog.has_request { Time::MAX } else { self.backlog.request_left.min(now) };
+    }
+
     /// Whether items queue up on their way to the peer: in its outbox, or further on, where only probes notice it.
     pub(crate) fn is_congested(&self, now: Time) -> bool {
-        self.backlog.full_since.is_some_and(|since| now.since(since) > LONGEST_QUEUE) || self.probes.is_late(now)
+        match self.backlog.waiting {
+            Waiting::Nothing => self.probes.is_late(now),
+            Waiting::Link { since } => now.since(since) > LONGEST_QUEUE || self.probes.is_late(now),
+            Waiting::Uplink { since, .. } => self.probes.is_late(since),
+        }
+    }
+
+    fn uplink_bytes(&self) -> usize {
+        if let Waiting::Uplink { bytes, .. } = self.backlog.waiting { bytes } else { 0 }
     }
 
     /// For how long the peer has certainly had a request that the node made at `requested`.
@@ -47,6 +69,7 @@ impl Peer {
     }
 
     /// The node has given up a request after `allowed`. That lowers the peer's health, unless it had less than half of the time.
+    /// Returns whether the peer is at fault.
     pub(crate) fn note_timeout(&mut self, allowed: Duration, now: Time) -> bool {
         let is_at_fault = self.time_to_answer(Time(0), now) >= allowed / 2;
         if is_at_fault {
@@ -59,13 +82,17 @@ impl Peer {
 impl Peers {
     pub(crate) fn on_backlog(&mut self, connection: ConnectionId, backlog: Backlog, now: Time) {
         if let Some(peer) = self.get_mut(&connection) {
-            peer.backlog.update(backlog, now);
+            peer.on_backlog(backlog, now);
         }
     }
 
-    /// How many more bytes gossip may queue for the uplink. Full links don't count, so a peer that stops reading holds up no other.
+    /// The bytes of low priority that wait for the uplink. Full links don't count, so a peer that stops reading holds up no other.
+    pub(crate) fn uplink_backlog(&self) -> usize {
+        self.ready().map(|(_, peer)| peer.uplink_bytes()).fold(0, usize::saturating_add)
+    }
+
+    /// How many more bytes gossip may queue for the uplink.
     pub(crate) fn uplink_room(&self, cx: &Context) -> usize {
-        let queued = self.ready().map(|(_, peer)| peer.backlog.uplink_bytes).fold(0, usize::saturating_add);
-        cx.config.uplink_bytes(UPLINK_QUEUE).max(1).saturating_sub(queued)
+        cx.config.uplink_bytes(UPLINK_QUEUE).max(1).saturating_sub(self.uplink_backlog())
     }
 }

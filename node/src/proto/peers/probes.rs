@@ -45,6 +45,13 @@ impl Probes {
         self.probe.is_some_and(|probe| probe.follows_late_one || probe.deadline < now)
     }
 
+    /// The link has waited for this node's own uplink, which says nothing about the way to the peer.
+    pub(super) fn excuse_wait(&mut self, since: Time, now: Time) {
+        if let Some(probe) = self.probe.as_mut().filter(|probe| since <= probe.deadline) {
+            probe.deadline = probe.deadline + now.since(since.max(self.last_probe));
+        }
+    }
+
     /// Returns the nonce of a probe if one is due.
     fn on_pushed(&mut self, cx: &mut Context, bytes: usize) -> Option<u64> {
         self.pushed += bytes;

@@ -19,6 +19,10 @@ use crate::proto::timers::Timer;
 use crate::proto::{ConnectionId, Time};
 use crate::wire::limits::MAX_IDS;
 use crate::wire::{Capabilities, Message};
+use std::time::Duration;
+
+/// An uplink counts as behind if it needs this long for its backlog. The send queue alone never fills it that far.
+const LONGEST_BACKLOG: Duration = Duration::from_millis(250);
 
 #[derive(Default)]
 pub(super) struct Polls {
@@ -75,6 +79,21 @@ impl Relay {
             self.polls.fresh_from = Some(cx.now + MEMPOOL_ANSWER);
             cx.set_timer(MEMPOOL_ANSWER, Timer::Repair);
         }
+    }
+
+    /// Answers a poll. The list is empty while the uplink is behind, because all peers would fetch the same transactions here, and keep
+    /// new ones from leaving. They get them from each other, or at a later poll.
+    pub(crate) fn on_get_mempool(
+        &mut self,
+        cx: &mut Context,
+        peers: &mut Peers,
+        mempool: &mut Mempool,
+        from: ConnectionId,
+        limit: usize,
+    ) {
+        let is_behind = cx.config.upload_time(peers.uplink_backlog()) > LONGEST_BACKLOG;
+        let ids = if is_behind { Vec::new() } else { self.best_ids(cx.now, mempool, limit) };
+        peers.serve(cx, from, Message::Announce { ids });
     }
 
     /// Whether a peer answers polls, and its link has room for one.

@@ -142,10 +142,7 @@ impl State {
                 relay.postpone_transactions(cx, peers, connection);
             }
             Message::Transactions { transactions } => relay.on_transactions(cx, peers, connection, transactions),
-            Message::GetMempool { limit } => {
-                let ids = relay.best_ids(cx.now, mempool, *limit as usize);
-                peers.serve(cx, connection, Message::Announce { ids });
-            }
+            Message::GetMempool { limit } => relay.on_get_mempool(cx, peers, mempool, connection, *limit as usize),
             Message::Announce { ids } => relay.on_announce(cx, peers, mempool, connection, ids),
             Message::AnnounceOnly => peers.on_announce_only(cx, connection, sync.ledger.height()),
             Message::GetData { ids } => relay.on_get_data(cx, peers, mempool, connection, ids),

@@ -4,6 +4,7 @@ use super::State;
 use crate::proto::gossip::Deliveries;
 use crate::proto::timers::Timer;
 use crate::proto::{Backlog, ConnectionId};
+use std::time::Duration;
 
 impl State {
     pub(super) fn note_backlog(&mut self, connection: ConnectionId, backlog: Backlog) {
@@ -38,6 +39,11 @@ impl State {
             let Some(copies) = fewest.into_iter().flatten().min() else { break };
             relay.gossip.choose_optional(cx, peers, copies, &mut room, &mut transactions);
             protocols.gossip_mut().choose_optional(cx, peers, copies, &mut room, &mut published);
+        }
+
+        // What leaves at once, or has been mined meanwhile, causes no report. So the node looks again, after this input.
+        if room == 0 && !(transactions.is_empty() && published.is_empty()) {
+            cx.set_timer(Duration::from_micros(1), Timer::SendQueued);
         }
 
         relay.deliver(cx, peers, mempool, transactions);

@@ -188,6 +188,52 @@ fn answers_leave_one_at_a_time_and_before_optional_copies() {
 }
 
 #[test]
+fn answers_keep_leaving_without_reports() {
+    let mut node = limited(Feed::Published);
+    let id = publish(&mut node, 1_000);
+    node.wait(10 * SECOND);
+    Sent::take(&mut node);
+
+    for peer in 1..=PEERS {
+        node.test.receive(peer.into(), Message::GetPublished { ids: vec![id] });
+    }
+    node.wait(MOMENT);
+    assert_eq!(receivers(&Sent::take(&mut node).in_full), [1, 2, 3, 4, 5]);
+}
+
+#[test]
+fn poll_gets_an_empty_list_while_the_uplink_is_behind() {
+    let quarter_second = RATE as usize / 4;
+    for (backlog, listed) in
+        [(Backlog { bytes: quarter_second, ..NONE }, 1), (Backlog { bytes: quarter_second + 1, ..NONE }, 0), (FULL_LINK, 1)]
+    {
+        let mut node = limited(Feed::Transactions);
+        node.deliver(1, 0);
+        node.wait(2 * SECOND);
+        node.test.sent.clear();
+
+        report(&mut node.test, 1, backlog);
+        node.test.receive(2, Message::GetMempool { limit: 10 });
+        assert_eq!(node.take_announcements(2), [listed], "{backlog:?}");
+    }
+}
+
+#[test]
+fn probe_that_waits_for_the_uplink_is_not_late() {
+    for (backlog, is_congested) in [(NONE, true), (FULL_UPLINK, false)] {
+        let mut node = Gossiper::new(Feed::Published, 1);
+        publish(&mut node, PUSHED_DATA);
+        report(&mut node.test, 1, backlog);
+        node.test.wait(2 * LONGEST_QUEUE);
+        report(&mut node.test, 1, NONE);
+
+        let peer = node.test.node.peers.get(&connection(1)).unwrap();
+        assert_eq!(peer.is_congested(node.test.now), is_congested);
+        assert!(peer.is_congested(node.test.now + 2 * LONGEST_QUEUE));
+    }
+}
+
+#[test]
 fn queued_answers_are_limited() {
     let mut node = limited(Feed::Published);
     let id = publish(&mut node, 1);
