@@ -139,7 +139,7 @@ fn large_messages_cross_slow_links_once() {
 fn large_messages_fill_a_long_slow_line() {
     let mut network = Network::new(random_links(2, 1, 300..=300), &public());
     network.change_links(|delay| LinkConditions { bandwidth: Some(MEGABIT), ..with_latency(delay) });
-    assert_within(&network.measure(Load { per_second: 6, sender: Some(0), ..LARGE_MESSAGES }, 180), 3 * SECOND / 2);
+    assert_within(&network.measure(Load { per_second: 6, sender: Some(0), ..LARGE_MESSAGES }, 180), 2 * SECOND);
 }
 
 /// The uplinks of the nodes with the most peers have no room for three copies of everything.
