@@ -21,6 +21,8 @@ use std::time::Duration;
 
 /// Each stage takes at most one part in this many of a limited uplink. With many peers, the ids of small items would fill it.
 const UPLINK_PARTS: u32 = 6;
+/// The final stage takes less of an uplink without room, or it would keep a network that is behind from catching up.
+const FULL_UPLINK_PARTS: u32 = 32;
 
 impl Gossip {
     /// Announces items to some peers now.
@@ -61,11 +63,8 @@ impl Gossip {
     ) {
         let interval = self.interval(cx, peers, stage);
         let has_room = peers.uplink_room(cx) > 0;
-        let most_ids = match stage {
-            // They would keep a network that is behind from catching up.
-            Stage::Final if !has_room => 0,
-            _ => (cx.config.uplink_bytes(interval / UPLINK_PARTS) / size_of::<Hash256>()).max(1),
-        };
+        let parts = if stage == Stage::Final && !has_room { FULL_UPLINK_PARTS } else { UPLINK_PARTS };
+        let most_ids = (cx.config.uplink_bytes(interval / parts) / size_of::<Hash256>()).max(1);
 
         let mut batches = Batches::default();
         let mut count = 0;

@@ -23,6 +23,11 @@ const LIFETIME_UPLOADS: u32 = 8;
 /// The ids of an item that are sent in the time of one upload. Many of their peers are already getting it elsewhere.
 const IDS_PER_UPLOAD: u32 = 3;
 
+/// Needed copies get one part in this many of the uplink even if it never has room, as when a peer keeps requesting transactions.
+const NEEDED_PARTS: u32 = 4;
+/// Further answers to a peer go to its outbox, where they delay no other peer's.
+const ANSWERS_PER_PEER: usize = 4;
+
 /// The peers that may still need an item, the next one last.
 pub(super) type Receivers = Vec<(ConnectionId, Route)>;
 
@@ -30,6 +35,8 @@ pub(super) type Receivers = Vec<(ConnectionId, Route)>;
 pub(super) struct SendQueue {
     /// The oldest first.
     needed: VecDeque<Needed>,
+    /// Since when the first of them has been next.
+    turn_since: Time,
     /// The oldest first.
     optional: Vec<Optional>,
     /// How many items the node has spread.
@@ -62,6 +69,19 @@ struct Optional {
 }
 
 impl SendQueue {
+    fn add_needed(&mut self, item: Item, reason: Reason, now: Time) {
+        if self.needed.is_empty() {
+            self.turn_since = now;
+        }
+        self.needed.push_back(Needed { item, number: self.items, reason });
+    }
+
+    /// When the next needed copy leaves even without room; [`Time::MAX`] if none waits.
+    fn overdue_at(&self, cx: &Context) -> Time {
+        let Some(next) = self.needed.front() else { return Time::MAX };
+        self.turn_since + cx.config.upload_time(next.item.bytes) * NEEDED_PARTS
+    }
+
     pub(super) fn sizes(&self, feed: Feed) -> [(&'static str, usize, usize); 2] {
         [
             ("needed copies in the send queue", self.needed.len(), 2 * feed.longest_wait()),
@@ -92,7 +112,7 @@ impl Gossip {
 
         self.queue.items += 1;
         if item.is_own {
-            self.queue.needed.push_back(Needed { item, number: self.queue.items, reason: Reason::FirstCopy(to) });
+            self.queue.add_needed(item, Reason::FirstCopy(to), cx.now);
         } else {
             self.add_optional(cx, peers, item, to, Time(0));
         }
@@ -110,7 +130,12 @@ impl Gossip {
         if cx.config.bandwidth.total.is_none() || self.queue.needed.len() >= self.feed.longest_wait() {
             return false;
         }
-        self.queue.needed.push_back(Needed { item, number: self.queue.items, reason: Reason::Request(to) });
+        let answers = self.queue.needed.iter().filter(|needed| matches!(needed.reason, Reason::Request(other) if other == to));
+        if answers.count() >= ANSWERS_PER_PEER {
+            return false;
+        }
+
+        self.queue.add_needed(item, Reason::Request(to), cx.now);
         cx.timers.set(cx.now, Timer::SendQueued);
         true
     }
@@ -134,6 +159,7 @@ impl Gossip {
         peers: &Peers,
         deliveries: &mut Deliveries,
     ) -> Option<usize> {
+        self.queue.turn_since = self.queue.overdue_at(cx).min(cx.now);
         let Needed { item, reason, .. } = self.queue.needed.pop_front()?;
         let mut to = match reason {
             Reason::FirstCopy(to) => to,
@@ -148,6 +174,13 @@ impl Gossip {
         let bytes = first.map_or(0, |(connection, _)| deliveries.add(item, connection, Route::InFull));
         self.add_optional(cx, peers, item, to, next_copy(cx, item, Route::InFull, Time(0)));
         Some(bytes)
+    }
+
+    /// Adds the needed copies that have waited for room long enough to `deliveries`.
+    pub(in crate::proto) fn choose_overdue(&mut self, cx: &mut Context, peers: &Peers, deliveries: &mut Deliveries) {
+        while self.queue.overdue_at(cx) <= cx.now {
+            self.choose_needed(cx, peers, deliveries);
+        }
     }
 
     /// The fewest optional copies that an item has had, among those whose next copy is due.
@@ -189,9 +222,9 @@ impl Gossip {
             !has_ended
         });
 
-        // A copy that is due waits for room, which the driver reports.
+        // An optional copy that is due waits for room, which the driver reports.
         let times = optional.iter().flat_map(|optional| [optional.next_copy, optional.expires]);
-        if let Some(next) = times.filter(|time| *time > cx.now).min() {
+        if let Some(next) = times.chain([self.queue.overdue_at(cx)]).filter(|time| cx.now < *time && *time < Time::MAX).min() {
             cx.timers.set(next, Timer::SendQueued);
         }
         self.queue.optional = optional;

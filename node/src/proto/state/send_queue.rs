@@ -34,6 +34,9 @@ impl State {
             room = room.saturating_sub(needed.into_iter().flatten().sum());
         }
 
+        relay.gossip.choose_overdue(cx, peers, &mut transactions);
+        protocols.gossip_mut().choose_overdue(cx, peers, &mut published);
+
         while room > 0 && !cx.stopping {
             let fewest = [relay.gossip.fewest_copies(cx.now), protocols.gossip().fewest_copies(cx.now)];
             let Some(copies) = fewest.into_iter().flatten().min() else { break };

@@ -141,9 +141,7 @@ fn peers_without_a_copy_learn_the_id() {
 #[test]
 fn own_item_is_announced_only_after_its_first_copy_has_spread() {
     let mut node = limited(Feed::Published);
-    report(&mut node.test, 1, FULL_UPLINK);
     publish(&mut node, 1_000);
-    node.wait(30 * SECOND);
     make_room(&mut node);
     node.wait(LATE_ANNOUNCEMENT);
 
@@ -154,6 +152,19 @@ fn own_item_is_announced_only_after_its_first_copy_has_spread() {
     node.wait(SECOND);
     let all = [first.in_full, Sent::take(&mut node).by_id].concat();
     assert_eq!(receivers(&all), [1, 2, 3, 4, 5]);
+}
+
+#[test]
+fn own_items_get_a_quarter_of_an_uplink_that_never_has_room() {
+    let mut node = limited(Feed::Published);
+    report(&mut node.test, 1, FULL_UPLINK);
+    for _ in 0..20 {
+        publish(&mut node, 1_000);
+    }
+
+    // With its header, the eighth message just misses the quarter.
+    node.wait(SECOND);
+    assert_eq!(Sent::take(&mut node).in_full.len(), RATE as usize / 4 / 1_000 - 1);
 }
 
 #[test]
@@ -234,14 +245,14 @@ fn probe_that_waits_for_the_uplink_is_not_late() {
 }
 
 #[test]
-fn queued_answers_are_limited() {
+fn one_peer_queues_only_a_few_answers() {
     let mut node = limited(Feed::Published);
     let id = publish(&mut node, 1);
     make_room(&mut node);
     Sent::take(&mut node);
 
-    for _ in 0..=PUBLICATIONS / 2 {
-        node.test.receive(2, Message::GetPublished { ids: vec![id] });
+    for peer in [2, 2, 2, 2, 3, 2] {
+        node.test.receive(peer, Message::GetPublished { ids: vec![id] });
     }
     assert_eq!(Sent::take(&mut node).in_full, [(2, id)], "the one beyond the limit goes to the outbox");
 }
@@ -319,13 +330,15 @@ fn explicit_modes_ignore_the_backlog() {
 
 #[test]
 fn link_that_both_ends_have_declined_gets_only_the_final_announcement() {
-    for feed in FEEDS {
-        let mut node = Gossiper::new(feed, 3);
+    for (feed, backlog) in FEEDS.into_iter().flat_map(|feed| [(feed, NONE), (feed, FULL_UPLINK)]) {
+        let mut node = limited(feed);
         node.test.receive(3, feed.refusal());
         node.deliver(1, 0);
         let peer = node.test.node.peers.get_mut(&connection(3)).unwrap();
         peer.relay.push.asked = Asked::ToAnnounce;
         peer.published.asked = Asked::ToAnnounce;
+        node.wait(MOMENT);
+        report(&mut node.test, 1, backlog);
 
         node.wait(LATE_ANNOUNCEMENT / 2);
         assert_eq!(Sent::take(&mut node).by_id, [], "{feed:?}");
