@@ -288,7 +288,7 @@ pub(super) const FAILED_FETCH_MEMORY: Duration = Duration::from_secs(300);
 pub const TRANSACTIONS_CHECKING: usize = 20_000;
 /// Peers that a node asks to push transactions or published messages. With fewer, these take much longer to reach all nodes.
 pub const FULL_LINKS: usize = 3;
-/// The longest interval of late announcements, unless transactions are collected for longer.
+/// The interval of final announcements and the longest one of prompt ones, unless transactions are collected for longer.
 pub const LATE_ANNOUNCEMENT: Duration = Duration::from_secs(2);
 /// Transactions announced to a new peer.
 pub const ANNOUNCE_TO_NEW: usize = 1_000;

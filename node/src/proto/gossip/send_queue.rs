@@ -4,8 +4,8 @@
 //! to one more of them. Meanwhile, those peers pass it on, and their announcements cancel the other copies. So a full uplink sends each
 //! item about once, and an idle one sends it to all.
 //!
-//! Two kinds of copy are certainly needed, and go first: the first one of an own item, and an answer to a request. The others expire,
-//! and their peers get a late announcement instead. An id counts as a copy here, because its peer may request the item.
+//! Two kinds of copy are *needed*, and go first: the first one of an own item, and an answer to a request. The others are
+//! *optional*: they expire, and their peers get a late announcement instead. An id counts as a copy, since it invites a request.
 
 use super::{Deliveries, Gossip, Item, Route};
 use crate::chain::Hash256;
