@@ -17,6 +17,7 @@ use crate::proto::timers::Timer;
 use crate::proto::{ConnectionId, Time};
 use rand::RngExt;
 use std::collections::VecDeque;
+use std::time::Duration;
 
 /// Optional copies get the time of this many uploads before they expire, in which the holders of an item can double a few times.
 const LIFETIME_UPLOADS: u32 = 8;
@@ -25,15 +26,15 @@ const IDS_PER_UPLOAD: u32 = 3;
 
 /// Needed copies get one part in this many of the uplink even if it never has room, as when a peer keeps requesting transactions.
 const NEEDED_PARTS: u32 = 4;
-/// Further answers to a peer go to its outbox, where they delay no other peer's.
-const ANSWERS_PER_PEER: usize = 4;
+/// The upload time of the answers that may wait for one peer. Further ones go to its outbox, where they delay no other peer's.
+const ANSWERS_PER_PEER: Duration = Duration::from_secs(1);
 
 /// The peers that may still need an item, the next one last.
 pub(super) type Receivers = Vec<(ConnectionId, Route)>;
 
 #[derive(Default)]
 pub(super) struct SendQueue {
-    /// The oldest first.
+    /// The first copies, and then the answers, each with the oldest first.
     needed: VecDeque<Needed>,
     /// Since when the first of them has been next.
     turn_since: Time,
@@ -73,7 +74,10 @@ impl SendQueue {
         if self.needed.is_empty() {
             self.turn_since = now;
         }
-        self.needed.push_back(Needed { item, number: self.items, reason });
+
+        let answers = self.needed.iter().rev().take_while(|needed| matches!(needed.reason, Reason::Request(_)));
+        let overtaken = if matches!(reason, Reason::FirstCopy(_)) { answers.count() } else { 0 };
+        self.needed.insert(self.needed.len() - overtaken, Needed { item, number: self.items, reason });
     }
 
     /// When the next needed copy leaves even without room; [`Time::MAX`] if none waits.
@@ -131,7 +135,7 @@ impl Gossip {
             return false;
         }
         let answers = self.queue.needed.iter().filter(|needed| matches!(needed.reason, Reason::Request(other) if other == to));
-        if answers.count() >= ANSWERS_PER_PEER {
+        if cx.config.upload_time(answers.map(|answer| answer.item.bytes).sum()) >= ANSWERS_PER_PEER {
             return false;
         }
 
@@ -152,7 +156,7 @@ impl Gossip {
         self.queue.optional.push(Optional { item, to, sent: 0, next_copy, expires });
     }
 
-    /// Adds the oldest needed copy to `deliveries`. Returns its bytes, or `None` if none waits.
+    /// Adds the next needed copy to `deliveries`. Returns its bytes, or `None` if none waits.
     pub(in crate::proto) fn choose_needed(
         &mut self,
         cx: &mut Context,

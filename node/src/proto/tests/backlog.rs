@@ -245,16 +245,30 @@ fn probe_that_waits_for_the_uplink_is_not_late() {
 }
 
 #[test]
-fn one_peer_queues_only_a_few_answers() {
+fn one_peer_queues_only_a_second_of_answers() {
     let mut node = limited(Feed::Published);
-    let id = publish(&mut node, 1);
+    let id = publish(&mut node, RATE as usize / 2);
     make_room(&mut node);
     Sent::take(&mut node);
 
-    for peer in [2, 2, 2, 2, 3, 2] {
+    for peer in [2, 2, 3, 2] {
         node.test.receive(peer, Message::GetPublished { ids: vec![id] });
     }
     assert_eq!(Sent::take(&mut node).in_full, [(2, id)], "the one beyond the limit goes to the outbox");
+}
+
+#[test]
+fn first_copy_overtakes_answers() {
+    let mut node = limited(Feed::Published);
+    let old = publish(&mut node, 1_000);
+    make_room(&mut node);
+    Sent::take(&mut node);
+
+    node.test.receive(2, Message::GetPublished { ids: vec![old] });
+    let new = publish(&mut node, 1_000);
+    make_room(&mut node);
+    make_room(&mut node);
+    assert_eq!(Sent::take(&mut node).items(), [new, old]);
 }
 
 #[test]

@@ -41,31 +41,33 @@ enum Fault {
 
 const FAULTS: [Fault; 4] = [Fault::Split, Fault::Pause, Fault::Crash, Fault::SlowLinks];
 
-#[derive(Debug)]
-pub(super) struct Trial {
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Shape {
     nodes: usize,
     /// How many earlier nodes each one dials.
     dials: usize,
+}
+
+pub(super) const MESH: Shape = Shape { nodes: 14, dials: 13 };
+pub(super) const SPARSE: Shape = Shape { nodes: 12, dials: 3 };
+
+#[derive(Debug)]
+pub(super) struct Trial {
+    shape: Shape,
     load: Load,
     fault: Fault,
 }
 
 impl Trial {
-    /// Each load with each fault, in a full mesh and in a sparser network.
-    pub(super) fn all() -> Vec<Self> {
-        let mut trials = Vec::new();
-        for (nodes, dials) in [(14, 13), (12, 3)] {
-            for fault in FAULTS {
-                trials.extend(LOADS.map(|load| Self { nodes, dials, load, fault }));
-            }
-        }
-        trials
+    /// Each load with each fault.
+    pub(super) fn all(shape: Shape) -> Vec<Self> {
+        FAULTS.into_iter().flat_map(|fault| LOADS.map(|load| Self { shape, load, fault })).collect()
     }
 
     /// Returns what went wrong, if anything.
     pub(super) fn play(&self) -> Result<(), String> {
         let config = Config { bandwidth: Bandwidth { total: Some(UPLINK), peer: None }, ..Config::default() };
-        let mut network = Network::new(random_links(self.nodes, self.dials, 10..=40), &config);
+        let mut network = Network::new(random_links(self.shape.nodes, self.shape.dials, 10..=40), &config);
         network.sim.command(1, Command::Mine(Some(MINER)));
 
         network.send(self.load, self.items_in(WARM_UP_SECONDS));
@@ -88,13 +90,13 @@ impl Trial {
         let outcome = network.measure(self.load, items);
 
         // A payment that a block brings first counts as missed.
-        let most_missed = if matches!(self.load.item, Item::Payment) { items * self.nodes / 20 } else { 0 };
+        let most_missed = if matches!(self.load.item, Item::Payment) { items * self.shape.nodes / 20 } else { 0 };
         if outcome.median <= LONGEST_MEDIAN && outcome.missed <= most_missed { Ok(()) } else { Err(outcome) }
     }
 
     /// A fault of some nodes hits the upper half, which has neither the single sender nor the miner.
     fn set_fault(&self, network: &mut Network, is_on: bool) {
-        let half: Vec<_> = (self.nodes / 2..self.nodes).collect();
+        let half: Vec<_> = (self.shape.nodes / 2..self.shape.nodes).collect();
         match self.fault {
             Fault::Split if is_on => network.sim.partition(&[&half]),
             Fault::Split => network.sim.partition(&[]),

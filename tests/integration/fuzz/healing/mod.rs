@@ -60,13 +60,19 @@ fn more_networks_heal() {
 /// A single payer, whose network is split.
 #[test]
 fn load_is_carried_again_after_a_fault() {
-    check_loads(load::Trial::all().into_iter().take(1));
+    check_loads(load::Trial::all(load::MESH).into_iter().take(1));
 }
 
 #[test]
 #[ignore = "slow: .ci/run runs it"]
-fn every_load_is_carried_again_after_every_fault() {
-    check_loads(load::Trial::all());
+fn every_load_is_carried_again_in_a_mesh() {
+    check_loads(load::Trial::all(load::MESH));
+}
+
+#[test]
+#[ignore = "slow: .ci/run runs it"]
+fn every_load_is_carried_again_in_a_sparse_network() {
+    check_loads(load::Trial::all(load::SPARSE));
 }
 
 #[test]
