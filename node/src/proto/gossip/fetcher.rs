@@ -13,7 +13,8 @@ use crate::chain::{Hash256, TxId};
 use crate::proto::context::Context;
 use crate::proto::feed::Feed;
 use crate::proto::limits::{
-    ANSWER_TIMEOUT, FAILED_FETCH_MEMORY, LONGEST_FETCH, PUBLISH_RATE, PUSHED_DATA, TRANSACTIONS_IN_FLIGHT, publish_cost,
+    ANSWER_TIMEOUT, FAILED_FETCH_MEMORY, LONGEST_FETCH, LONGEST_QUEUE, PUBLISH_RATE, PUSHED_DATA, TRANSACTIONS_IN_FLIGHT,
+    publish_cost,
 };
 use crate::proto::peer_data::Asked;
 use crate::proto::peers::{Peer, Peers};
@@ -338,15 +339,20 @@ impl Fetcher {
 
     /// How many requests a peer may have to answer at a time.
     fn window(&self, peer: &Peer, now: Time) -> usize {
-        if self.feed == Feed::Transactions {
-            return TRANSACTIONS_IN_FLIGHT;
-        }
-
-        // Enough for the whole rate. The present round trip would grow with the window's own queue.
-        let cost = publish_cost(self.expected_bytes);
+        // The present round trip would grow with the window's own queue.
         let trip = peer.probes.idle_trip.unwrap_or_default().clamp(TICK, LONGEST_TRIP);
-        let window = SMALLEST_WINDOW + PUBLISH_RATE * trip.as_millis() as u64 / 1_000 / cost;
-        window.min(peer.publish_allowance(now) / cost) as usize
+        let cost = publish_cost(self.expected_bytes);
+        let (whole_rate, allowed) = match self.feed {
+            Feed::Transactions => (TRANSACTIONS_IN_FLIGHT as u64, u64::MAX),
+            Feed::Published => {
+                (SMALLEST_WINDOW + PUBLISH_RATE * trip.as_millis() as u64 / 1_000 / cost, peer.publish_allowance(now) / cost)
+            }
+        };
+
+        // On full lines, whole windows would queue until they're overdue, and every item would be fetched twice.
+        let prompt_wait = trip + LONGEST_QUEUE;
+        let reduced = whole_rate * prompt_wait.as_millis() as u64 / self.usual_wait.max(prompt_wait).as_millis() as u64;
+        reduced.max(SMALLEST_WINDOW).min(allowed) as usize
     }
 
     /// Fills the windows of all peers, the healthiest first.

@@ -30,6 +30,8 @@ const INITIAL_MESSAGES: usize = 8;
 const PUSH_HEADROOM: u32 = 8;
 /// By how much [`PublishRelay::load`] may run ahead before pushes stop.
 const LOAD_BURST: Duration = Duration::from_secs(1);
+/// Messages with more bytes are pushed only while no link is congested, because a few duplicates fill a slow one.
+const CHEAP_PUSH: usize = 8 << 10;
 
 pub(super) struct PublishRelay {
     /// The peers that support custom protocols, each with the messages that it may still send.
@@ -176,7 +178,8 @@ impl PublishRelay {
 
         let item = Item { id, bytes: encoded_len(&message), is_own: from.is_none() };
         let is_busy = self.add_load(cx, item.bytes);
-        let is_pushed = is_small(&message) && (item.is_own || !is_busy);
+        let is_too_costly = item.bytes > CHEAP_PUSH && peers.values().any(|peer| peer.is_congested(cx.now));
+        let is_pushed = is_small(&message) && !is_too_costly && (item.is_own || !is_busy);
         let is_for_all = item.is_own && is_pushed && self.recent.len() >= INITIAL_MESSAGES;
         let audience = if is_for_all { Audience::All } else { Audience::Willing };
 
