@@ -74,6 +74,11 @@ impl Ledger {
         }
     }
 
+    /// The store has answered. Any body that is still missing has to be asked for again when it's next needed.
+    pub(crate) fn end_loads(&mut self) {
+        self.loads.retain(|index| self.tree.get(*index).in_memory);
+    }
+
     /// The block was stored, so its body may leave memory.
     pub fn stored(&mut self, id: &BlockId) {
         let Some(index) = self.tree.find(id) else { return };

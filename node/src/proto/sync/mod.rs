@@ -251,6 +251,7 @@ impl Synchronizer {
                 None => self.ledger.forget_body(&id),
             }
         }
+        self.ledger.end_loads();
         self.advance(cx);
         self.schedule(cx, peers);
     }
