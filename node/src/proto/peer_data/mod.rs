@@ -233,6 +233,8 @@ pub(crate) struct PeerSync {
     pub(crate) may_send_marker: bool,
     /// Whether the last body was not sent in time.
     pub(crate) withholding: bool,
+    /// The last tip that the peer announced and then didn't have.
+    pub(crate) denied_tip: Option<BlockId>,
     /// Announced blocks that the peer did not send in time and that were then requested from others.
     pub(crate) overdue_blocks: SmallSet<BlockId>,
 }

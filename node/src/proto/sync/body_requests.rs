@@ -162,6 +162,8 @@ impl Synchronizer {
 
         let announced = peer.sync.knows_block(&id);
         let is_tip = peer.sync.best_known == Some(id) || self.ledger.header(&id).is_none();
+        // The node asks again every few seconds, so a disk that fails for a while would otherwise cost the peer its connection.
+        let is_broken_promise = announced && is_tip && peer.sync.denied_tip.replace(id) != Some(id);
         self.end_request(cx, peers, &id, connection, 0);
         // A search asks every peer again and again, which must not slow down their other blocks.
         if (announced || !self.search.includes(&id))
@@ -175,7 +177,7 @@ impl Synchronizer {
         self.note_gap(id, cx.now);
         // Without an announcement this node only guessed from the peer's height that it has the block. And even an honest peer can
         // lack those below its tip: its disk may be busy, or it may have pruned or lost them.
-        if announced && is_tip {
+        if is_broken_promise {
             peers.penalize(cx, connection, Misbehavior::NotFound);
         }
         true
