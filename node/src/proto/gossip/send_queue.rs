@@ -38,7 +38,7 @@ pub(super) struct SendQueue {
     needed: VecDeque<Needed>,
     /// Since when the first of them has been next.
     turn_since: Time,
-    /// The oldest first.
+    /// In the order of arrival, which breaks ties between items that have been sent equally often.
     optional: Vec<Optional>,
     /// How many items the node has spread.
     items: usize,
