@@ -86,5 +86,7 @@ penalties=$(jq -Rc 'fromjson? | select(.event == "reputation" and .delta < 0)' "
 [ -z "$penalties" ] || fail "the node has blamed its peers: $penalties"
 
 # A busy machine may miss the deadline of a handshake, and now and then another one. A congested line loses dozens of connections.
-lost=$(jq -Rc 'fromjson? | select(.event == "disconnected" and .traffic.messages_in > 2)' "$work/new.log")
+# Two nodes that dial each other at once close one of the two connections, and stay peers.
+lost=$(jq -Rc 'fromjson? | select(.event == "disconnected" and .traffic.messages_in > 2)
+    | select(.reason | contains("another connection") | not)' "$work/new.log")
 [ "$(wc -l <<<"$lost")" -le 3 ] || fail "the node has lost peers: $lost"
