@@ -229,6 +229,7 @@ impl Synchronizer {
         match self.ledger.next_need() {
             Need::Nothing => {}
             Need::Load(ids) => {
+                // Otherwise the ledger asks again when the current load has ended.
                 if self.loading.is_none() {
                     let request = cx.next_request();
                     self.loading = Some(request);

@@ -1,11 +1,12 @@
 use super::*;
-use crate::chain::{Connected, Header};
+use crate::chain::{Connected, Header, Stored};
 use crate::proto::limits::{BODIES_PER_PEER, OUTBOX_BYTES, SYNC_REPORT, WINDOW_GROWTH};
 use crate::proto::testing::{Fixture, peer_keys};
 use crate::proto::{CloseReason, Config, Contribution, Direction, DisconnectReason, Event, Misbehavior, PeerDownloads};
 use crate::testing::chain::{Builder, easy_spec, pay};
 use crate::wire::{Capabilities, Message};
 use std::collections::BTreeSet;
+use std::time::Duration;
 
 fn fixture() -> (Fixture, Synchronizer, Vec<Arc<Block>>) {
     let mut builder = Builder::new(easy_spec());
@@ -197,4 +198,68 @@ fn declined_requests_are_repeated_after_the_next_answer() {
 
     sync.on_block(&mut fixture.cx, &mut fixture.peers, peer, &blocks[0], true);
     assert_eq!(requested(&mut fixture, peer), first[1..3]);
+}
+
+#[test]
+fn peer_that_lacks_its_tip_is_penalized_once_however_often_it_is_asked() {
+    let (mut fixture, mut sync, blocks) = fixture();
+    let peer = add_peer(&mut fixture, 1, 1);
+    let tip = blocks[0].id();
+    sync.on_headers(&mut fixture.cx, &mut fixture.peers, peer, false, &headers(&blocks[..1]));
+
+    let mut refusals = 0;
+    for _ in 0..30 {
+        if requested(&mut fixture, peer).contains(&tip) {
+            sync.on_not_found(&mut fixture.cx, &mut fixture.peers, peer, tip);
+            refusals += 1;
+        }
+        fixture.cx.now = fixture.cx.now + Duration::from_secs(1);
+        sync.expire_refusals(&fixture.cx);
+        sync.schedule(&mut fixture.cx, &mut fixture.peers);
+    }
+
+    let events = fixture.take_events();
+    let penalties = events.iter().filter(|event| matches!(event, Event::Reputation { .. }));
+    assert!(refusals > 1, "the node asks again");
+    assert_eq!(penalties.count(), 1);
+}
+
+/// Acts as the driver until nothing is left to load or validate. The store returns `readable` and no other block.
+fn load_and_validate(Fixture { cx, peers }: &mut Fixture, sync: &mut Synchronizer, readable: &[Arc<Block>]) {
+    let read = |id: BlockId| (id, readable.iter().find(|block| block.id() == id).cloned());
+
+    while let Some(output) = cx.out.pop() {
+        match output {
+            Output::Load { ids, .. } => sync.on_loaded(cx, peers, ids.into_iter().map(read).collect()),
+            Output::Validate(job) => {
+                sync.on_validated(cx, peers, &job.run());
+                sync.advance(cx);
+            }
+            _ => {}
+        }
+    }
+}
+
+#[test]
+fn reorg_finishes_if_it_needs_other_blocks_while_the_store_is_still_reading() {
+    let mut old = Builder::new(easy_spec());
+    old.grow(40, 1);
+    let mut new = old.fork_at(30);
+    new.grow(15, 2);
+
+    let stored = Stored::new(headers(&old.blocks[1..]), old.tip(), old.state.clone());
+    let mut sync = Synchronizer::new(Ledger::restore(easy_spec(), stored).unwrap(), &Config::default().sync);
+    let mut fixture = Fixture::new(Config::default());
+    let peer = add_peer(&mut fixture, 1, 1);
+    for block in &new.blocks[31..] {
+        sync.on_block(&mut fixture.cx, &mut fixture.peers, peer, block, false);
+    }
+    assert!(sync.loading.is_some(), "the blocks to undo are being read");
+
+    // Without its old tip, the node has to replay the chain from the start instead.
+    sync.ledger.note_unreadable(&old.tip());
+    sync.advance(&mut fixture.cx);
+    load_and_validate(&mut fixture, &mut sync, &old.blocks[..40]);
+
+    assert_eq!(sync.ledger.tip().id, new.tip());
 }
