@@ -15,8 +15,8 @@ use crate::util::id_prefix;
 use std::collections::HashMap;
 use std::time::Duration;
 
-/// For each peer, a bit for each number of an item.
-type Bits = SmallMap<ConnectionId, Vec<u64>>;
+/// For each peer, a bit for each of 64 consecutive items. The bits of one item lie together, because they are read together.
+type Group = SmallMap<ConnectionId, u64>;
 
 /// Items that have arrived. They are not requested again, whether they were valid or not.
 #[derive(Default)]
@@ -26,35 +26,43 @@ struct Generation {
     numbers: HashMap<u64, usize>,
     /// Numbers are not reused when their items are forgotten.
     next_number: usize,
-    holders: Bits,
+    groups: Vec<Group>,
+}
+
+impl Generation {
+    fn holders(&mut self, number: usize) -> Holders<'_> {
+        Holders { group: &mut self.groups[number / 64], mask: 1 << (number % 64) }
+    }
+
+    /// Returns the number of an item, and gives it one if it's new.
+    fn number(&mut self, key: u64) -> usize {
+        let number = *self.numbers.entry(key).or_insert(self.next_number);
+        self.next_number = self.next_number.max(number + 1);
+        self.groups.resize_with(self.next_number.div_ceil(64), Group::new);
+        number
+    }
 }
 
 /// The peers that have an item, or have been told about it.
 pub(in crate::proto) struct Holders<'a> {
-    bits: &'a mut Bits,
-    word: usize,
+    group: &'a mut Group,
     mask: u64,
 }
 
-impl<'a> Holders<'a> {
-    fn new(bits: &'a mut Bits, number: usize) -> Self {
-        Self { bits, word: number / 64, mask: 1 << (number % 64) }
-    }
-
+impl Holders<'_> {
     pub(super) fn contains(&self, connection: ConnectionId) -> bool {
-        self.bits.get(&connection).and_then(|words| words.get(self.word)).is_some_and(|word| word & self.mask != 0)
+        self.group.get(&connection).is_some_and(|bits| bits & self.mask != 0)
     }
 
     pub(super) fn count(&self) -> usize {
-        self.bits.values().filter(|words| words.get(self.word).is_some_and(|word| word & self.mask != 0)).count()
+        self.group.values().filter(|bits| *bits & self.mask != 0).count()
     }
 
     /// Returns whether the peer is a new holder.
     pub(in crate::proto) fn add(&mut self, connection: ConnectionId) -> bool {
-        let words = self.bits.get_or_default(connection);
-        words.resize(words.len().max(self.word + 1), 0);
-        let is_new = words[self.word] & self.mask == 0;
-        words[self.word] |= self.mask;
+        let bits = self.group.get_or_default(connection);
+        let is_new = *bits & self.mask == 0;
+        *bits |= self.mask;
         is_new
     }
 }
@@ -75,7 +83,7 @@ impl Inventory {
     pub(in crate::proto) fn holders(&mut self, id: &Hash256) -> Option<Holders<'_>> {
         [&mut self.young, &mut self.old].into_iter().find_map(|generation| {
             let number = *generation.numbers.get(&id_prefix(&id.0))?;
-            Some(Holders::new(&mut generation.holders, number))
+            Some(generation.holders(number))
         })
     }
 
@@ -86,11 +94,10 @@ impl Inventory {
         let Self { young, old, .. } = self;
         let key = id_prefix(&id.0);
         if let Some(number) = old.numbers.get(&key) {
-            return Holders::new(&mut old.holders, *number);
+            return old.holders(*number);
         }
-        let number = *young.numbers.entry(key).or_insert(young.next_number);
-        young.next_number = young.next_number.max(number + 1);
-        Holders::new(&mut young.holders, number)
+        let number = young.number(key);
+        young.holders(number)
     }
 
     pub(super) fn len(&self) -> usize {
@@ -105,8 +112,9 @@ impl Inventory {
 
     /// Forgets which items the peer of a closed connection has.
     pub(super) fn forget_holder(&mut self, connection: ConnectionId) {
-        self.young.holders.remove(&connection);
-        self.old.holders.remove(&connection);
+        for group in self.young.groups.iter_mut().chain(&mut self.old.groups) {
+            group.remove(&connection);
+        }
     }
 
     /// Drops the old generation if the young one is full or old.
@@ -161,7 +169,10 @@ mod tests {
         let mut add = |number, peer| inventory.entry(&id(number), Time(0)).add(ConnectionId(peer));
         assert!((0..200).all(|number| add(number, 1) && !add(number, 1) && add(number, 2)));
         inventory.forget_holder(ConnectionId(1));
-        assert_eq!(inventory.young.holders.keys().collect::<Vec<_>>(), [&ConnectionId(2)]);
+        for number in 0..200 {
+            let holders = inventory.holders(&id(number)).unwrap();
+            assert!(holders.count() == 1 && holders.contains(ConnectionId(2)), "item {number}");
+        }
         // It does not inherit the holders of its earlier entry.
         inventory.forget(&id(199));
         assert!(inventory.entry(&id(199), Time(0)).add(ConnectionId(2)));
