@@ -46,7 +46,7 @@ pub(super) struct Gossip {
     pub(super) inventory: Inventory,
     pub(super) pushers: Pushers,
     pub(super) fetcher: Fetcher,
-    /// For each stage, the items that are announced late, and since when. Its [timer](super::timers::Timer) is set while there are any.
+    /// For each stage, the items to announce, with the time they were added. Its [timer](super::timers::Timer) is set while there are any.
     late: [VecDeque<(Time, Hash256)>; 2],
     queue: SendQueue,
     /// The items to announce again to each peer, once the budget for repairs allows it.

@@ -36,7 +36,7 @@ pub(super) type Receivers = Vec<(ConnectionId, Route)>;
 pub(super) struct SendQueue {
     /// The first copies, and then the answers, each with the oldest first.
     needed: VecDeque<Needed>,
-    /// Since when the first of them has been next.
+    /// When the turn of the first one began.
     turn_since: Time,
     /// In the order of arrival, which breaks ties between items that have been sent equally often.
     optional: Vec<Optional>,

@@ -21,7 +21,7 @@ enum Waiting {
     #[default]
     Nothing,
     Link {
-        /// From when on they have waited without a break.
+        /// When this wait began.
         since: Time,
     },
     Uplink {

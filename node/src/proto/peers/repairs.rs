@@ -57,7 +57,7 @@ impl Peers {
         self.repair_debt.has_credit(now)
     }
 
-    /// Whether a peer has some of its share left. A congested link is spared too.
+    /// Whether a peer has some of its share left, and its link isn't congested.
     pub(crate) fn may_repair(&self, connection: ConnectionId, now: Time) -> bool {
         let Some(peer) = self.get(&connection) else { return false };
         peer.is_ready() && peer.repair_debt.has_credit(now) && !peer.is_congested(now)

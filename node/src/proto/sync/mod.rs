@@ -229,7 +229,7 @@ impl Synchronizer {
         match self.ledger.next_need() {
             Need::Nothing => {}
             Need::Load(ids) => {
-                // Otherwise the ledger asks again when the current load has ended.
+                // Only one load runs at a time. The ledger asks for a skipped one again after `end_loads`.
                 if self.loading.is_none() {
                     let request = cx.next_request();
                     self.loading = Some(request);

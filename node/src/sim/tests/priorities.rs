@@ -240,14 +240,20 @@ fn backlog_is_reported_with_its_cause_until_it_ends() {
     star.send(2, Low, SHORT, 1);
     star.sim.run_for(SECOND);
 
-    let reports = |peer| {
-        let connection = star.connection(peer);
-        let backlogs = star.log(SENDER).backlogs.clone();
-        backlogs.into_iter().filter(|(other, _)| *other == connection).map(|(_, backlog)| backlog).collect::<Vec<_>>()
-    };
-    let open = reports(1);
+    let open = reported_backlogs(&star, 1);
     assert!(open[0].bytes > LONG / 2);
     assert!(open.iter().all(|backlog| !backlog.is_link_full));
     assert_eq!(open.last(), Some(&Backlog::default()));
-    assert_eq!(reports(2).last().map(|backlog| backlog.is_link_full), Some(true));
+
+    let cut = reported_backlogs(&star, 2);
+    assert_eq!(cut.last().map(|backlog| backlog.is_link_full), Some(true));
+}
+
+/// What the sender has been told about its connection to a peer, the oldest report first.
+fn reported_backlogs(star: &Star, peer: usize) -> Vec<Backlog> {
+    let connection = star.connection(peer);
+    let log = star.log(SENDER);
+
+    let reports = log.backlogs.iter().filter(|(other, _)| *other == connection);
+    reports.map(|(_, backlog)| *backlog).collect()
 }
