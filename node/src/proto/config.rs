@@ -88,6 +88,8 @@ pub struct Config {
     /// Whether the user has chosen [`Timing::announce`]. Otherwise, the long batches of [`Timing::PUBLIC`] apply only if
     /// [`Relay::push_transactions`] or [`Relay::announce_transactions`] is set.
     pub has_explicit_delay: bool,
+    /// Whether the user has chosen [`Relay::fan_out`]. Any number other than the default counts as chosen anyway.
+    pub has_explicit_fan_out: bool,
 }
 
 impl Config {
@@ -95,6 +97,11 @@ impl Config {
     pub(super) fn push_delay(&self) -> Duration {
         let is_public_default = self.timing.announce == Timing::PUBLIC.announce && !self.has_explicit_delay;
         if is_public_default { Timing::LAB.announce } else { self.timing.announce }
+    }
+
+    /// Whether the size of a new block decides how many peers get it at once.
+    pub(super) fn is_fan_out_automatic(&self) -> bool {
+        !self.has_explicit_fan_out && self.relay.fan_out == Relay::default().fan_out
     }
 
     /// The bytes that the uplink sends in this time; [`usize::MAX`] without a limit.
@@ -225,6 +232,9 @@ impl Default for Discovery {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Relay {
     /// Number of peers that get a new block in full. The others get its header, and request the block if they need it.
+    ///
+    /// Unless the number is [chosen](Config::has_explicit_fan_out), all peers get a tiny block, and they take turns for a large one if
+    /// [`Bandwidth::total`] is the limit.
     pub fan_out: usize,
     /// Whether transactions are sent in full to all peers. Otherwise, peers that have them already from others ask for only
     /// their ids.
@@ -554,6 +564,7 @@ impl Default for Config {
             situation: None,
             limits: Limits::default(),
             has_explicit_delay: false,
+            has_explicit_fan_out: false,
         }
     }
 }

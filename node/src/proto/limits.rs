@@ -9,8 +9,8 @@ pub use crate::compat::{DUPLICATE_KEY_PINGS, PUBLISH_TIMEOUTS, TRANSACTION_REQUE
 
 /// Limit of messages that wait for one peer.
 pub const OUTBOX_MESSAGES: usize = 1_000;
-/// Limit of bytes that wait for one peer. A message above 6 MiB counts as 6 MiB, so that the largest block fits.
-pub const OUTBOX_BYTES: usize = 8 << 20;
+/// Limit of bytes that wait for one peer. A message above 12 MiB counts as 12 MiB, so that the largest block fits.
+pub const OUTBOX_BYTES: usize = 16 << 20;
 /// Messages that are not urgent and have waited this long are dropped when another one is queued. By then, requests for them have
 /// timed out.
 pub const OUTBOX_AGE: Duration = LONGEST_ANSWER_TIMEOUT;
@@ -338,6 +338,8 @@ pub const EAGER_BLOCK_BYTES: usize = 64 * 1024;
 const _: () = assert!(EAGER_BLOCK_BYTES < crate::wire::limits::MAX_UNREQUESTED_BLOCK);
 /// Larger blocks are sent in the compact form. For smaller ones, a missing transaction would cost more than the form saves.
 pub const COMPACT_BLOCK_BYTES: usize = 8 * 1024;
+/// All peers get a new block, whole or compact, if that takes at most this many bytes. It fits into one packet, as its header would.
+pub(super) const TINY_BLOCK_BYTES: usize = 1_200;
 /// Blocks at most this far from both the tip and the best header are requested in the compact form.
 pub const COMPACT_BLOCK_DISTANCE: u64 = 3;
 /// If this many bytes wait for a peer, it gets only the headers of new blocks. Unrequested blocks would delay the answers that it
@@ -349,8 +351,9 @@ pub const KNOWN_BLOCKS_PER_PEER: usize = 64;
 pub const LOADS_PER_PEER: usize = 32;
 /// Requests for blocks that wait for each peer: the most that any version can be set to make. One `NotFound` can decline them all.
 pub(super) const QUEUED_REQUESTS: usize = crate::wire::limits::MAX_IDS;
-/// Bytes of blocks that are on their way to a peer: what it [requests](REQUESTED_BYTES) on purpose, and what it has yet to confirm.
-pub(super) const UNCONFIRMED_BYTES: usize = REQUESTED_BYTES + 2 * MARKED_BYTES;
+/// Bytes of blocks that are on their way to a peer: what it [requests](LONG_LINE_BYTES) on purpose, and what it has yet to confirm.
+pub(super) const UNCONFIRMED_BYTES: usize = LONG_LINE_BYTES + 2 * MARKED_BYTES;
+const _: () = assert!(UNCONFIRMED_BYTES < OUTBOX_BYTES);
 /// Bytes of blocks that one ping confirms.
 pub(super) const MARKED_BYTES: usize = 1 << 20;
 /// Requests that still wait once that limit is reached. They keep the line busy until the peer asks again.
@@ -364,8 +367,11 @@ pub(super) const LARGEST_WINDOW: usize = OUTBOX_MESSAGES / 5 * 4;
 pub(super) const WINDOW_GROWTH: usize = 3;
 /// Time that a window covers beyond its round trips, for the peer's disk and the scheduling on both ends.
 pub(super) const WINDOW_SLACK: Duration = Duration::from_millis(100);
-/// Limit of bytes requested from one peer at a time: half of its [outbox](OUTBOX_BYTES), which drops what does not fit.
-pub const REQUESTED_BYTES: usize = OUTBOX_BYTES / 2;
+/// Limit of bytes requested from one peer at a time, unless a long line needs more. It is half of the outbox of an older peer, which
+/// drops what does not fit.
+pub const REQUESTED_BYTES: usize = 4 << 20;
+/// The limit on a long, fast line, if the peer queues requests. It fills 100 Mbit/s with blocks of 3 MB and round trips of 0.7 s.
+pub(super) const LONG_LINE_BYTES: usize = 12 << 20;
 /// Limit of bytes and blocks before a snapshot that are downloaded and not stored yet. Each commit takes as long as the disk needs.
 pub const HISTORY_BYTES: usize = 16 << 20;
 /// The same limit in blocks, which applies to small ones.

@@ -97,6 +97,8 @@ pub(super) enum Timer {
     Repair,
     /// Announces how far the node has caught up.
     Share,
+    /// Offers a large block to the next peer.
+    Turn,
     /// Stores the blocks that a catch-up has collected.
     Store,
     /// Reads the blocks again that the store has failed to read.

@@ -387,6 +387,8 @@ impl NodeFactory {
             },
             // Attacks change whole blocks.
             relay: Relay { compact_blocks: self.preset.attack(node).is_none(), ..defaults.relay },
+            // They also decide who gets a block, and when.
+            has_explicit_fan_out: self.preset.attack(node).is_some(),
             preferred_miners: self.preferred_miners.get(&node).map(Arc::clone).unwrap_or_default(),
             // Without discovery, nodes connect only along the topology's links.
             discovery: Discovery { exchange, kademlia, ..Discovery::FIXED },

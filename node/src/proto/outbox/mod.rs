@@ -123,7 +123,7 @@ pub struct Backlog {
 
 /// A bounded queue of messages of type `M` (encoded bytes in `net`, shared messages in `sim`), ordered by priority.
 ///
-/// The limits are [`OUTBOX_MESSAGES`] and [`OUTBOX_BYTES`]. A message above 6 MiB counts as 6 MiB. When a limit is exceeded, the
+/// The limits are [`OUTBOX_MESSAGES`] and [`OUTBOX_BYTES`]. A message above 12 MiB counts as 12 MiB. When a limit is exceeded, the
 /// oldest message of the lowest priority is dropped, which may be the new one. Messages that have waited for [`OUTBOX_AGE`] are
 /// dropped too. Messages of critical and high priority are never dropped. If there is no room for one, the result is
 /// [`OutboxFull`].

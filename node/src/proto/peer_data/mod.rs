@@ -12,8 +12,8 @@ pub(crate) use refused_chain::RefusedChain;
 pub(crate) use window::Sample;
 
 use super::limits::{
-    ANSWER_TIMEOUT, BODIES_PER_PEER, EXPECTED_BODY, GOSSIP_ADDRESSES, GOSSIP_KNOWN, KNOWN_BLOCKS_PER_PEER, REQUESTED_BYTES,
-    REQUESTED_TIME, SLOWEST_CONNECTION, THROUGHPUT_MEMORY, UNMEASURED_BYTES,
+    ANSWER_TIMEOUT, BODIES_PER_PEER, EXPECTED_BODY, GOSSIP_ADDRESSES, GOSSIP_KNOWN, KNOWN_BLOCKS_PER_PEER, REQUESTED_TIME,
+    SLOWEST_CONNECTION, THROUGHPUT_MEMORY, UNMEASURED_BYTES,
 };
 use super::{Time, config};
 use crate::chain::{BlockId, NodeId};
@@ -301,7 +301,8 @@ impl PeerSync {
         let size = body_size.unwrap_or(EXPECTED_BODY).max(1);
         // A peer that has sent none yet may have the slowest acceptable connection.
         let soon = (self.throughput.bytes_in(REQUESTED_TIME).unwrap_or(UNMEASURED_BYTES) / size).saturating_add(1);
-        self.body_window.size().min(REQUESTED_BYTES / size).min(soon).max(1)
+        let fitting = self.body_window.bytes(&self.throughput, size) / size;
+        self.body_window.size().min(fitting).min(soon).max(1)
     }
 
     /// Bytes of the requested bodies, if they are of this size.

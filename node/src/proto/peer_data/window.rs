@@ -3,8 +3,11 @@
 //! A window that fills the line holds its bandwidth times its round trip, and any more only waits in a queue. So the window aims for
 //! answers that take two round trips: it grows while they come sooner, and shrinks in proportion when they come later.
 
+use super::Throughput;
 use crate::proto::config;
-use crate::proto::limits::{BODIES_PER_PEER, LARGEST_WINDOW, LOADS_PER_PEER, WINDOW_GROWTH, WINDOW_SLACK};
+use crate::proto::limits::{
+    BODIES_PER_PEER, LARGEST_WINDOW, LOADS_PER_PEER, LONG_LINE_BYTES, REQUESTED_BYTES, WINDOW_GROWTH, WINDOW_SLACK,
+};
 use crate::wire::Capabilities;
 use std::time::Duration;
 
@@ -24,6 +27,8 @@ pub(crate) struct Sample {
 pub(crate) struct Window {
     size: usize,
     largest: usize,
+    /// The limit in bytes, however long the line is.
+    most_bytes: usize,
     /// The shortest round trip since the window has grown.
     trip: Duration,
 }
@@ -31,9 +36,12 @@ pub(crate) struct Window {
 impl Window {
     pub(crate) fn new(config: &config::Sync, peer: Capabilities) -> Self {
         // An older peer answers `NotFound` beyond the blocks that it reads at a time.
-        let accepted = if peer.has(Capabilities::QUEUED_BLOCKS) { LARGEST_WINDOW } else { LOADS_PER_PEER };
+        let is_older = !peer.has(Capabilities::QUEUED_BLOCKS);
+        let accepted = if is_older { LOADS_PER_PEER } else { LARGEST_WINDOW };
+        let most_bytes = if is_older { REQUESTED_BYTES } else { LONG_LINE_BYTES };
+
         let largest = config.parallel_downloads.clamp(1, accepted);
-        Self { size: largest.min(BODIES_PER_PEER), largest, trip: Duration::ZERO }
+        Self { size: largest.min(BODIES_PER_PEER), largest, most_bytes, trip: Duration::ZERO }
     }
 
     pub(crate) fn size(&self) -> usize {
@@ -43,6 +51,17 @@ impl Window {
     /// The size of a new window. Only a peer that fails to answer gets a smaller one.
     pub(crate) fn initial(&self) -> usize {
         self.largest.min(BODIES_PER_PEER)
+    }
+
+    /// The limit in bytes. It grows only as far as the line needs, so many peers that share one don't multiply it.
+    pub(super) fn bytes(&self, throughput: &Throughput, body_size: usize) -> usize {
+        let needed = throughput.bytes_in(self.target()).unwrap_or(0).saturating_add(body_size);
+        needed.min(self.most_bytes).max(REQUESTED_BYTES)
+    }
+
+    /// How long an answer should take.
+    fn target(&self) -> Duration {
+        self.trip * 2 + WINDOW_SLACK
     }
 
     pub(crate) fn shrink_to(&mut self, size: usize) {
@@ -58,7 +77,7 @@ impl Window {
             return;
         }
 
-        let target = (self.trip * 2 + WINDOW_SLACK).as_micros();
+        let target = self.target().as_micros();
         let mut fitting = sample.window as u128 * target / sample.time.as_micros().max(1);
         if let Some(rate) = sample.rate_limit {
             fitting = fitting.min(u128::from(rate) * target / Duration::from_secs(1).as_micros());

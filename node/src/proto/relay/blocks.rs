@@ -1,21 +1,25 @@
 //! Announces new blocks, and serves their compact form.
 //!
-//! A new tip goes to each peer that is not known to have it, in one of four forms. The *first* peers are the `fan_out` ones with the best
-//! reputation, among those that get no proof. The first row that applies decides:
+//! A new tip goes to each peer that is not known to have it, in one of three forms. The *first* peers are the `fan_out` ones with the best
+//! reputation. Unless the user has chosen that number, the others also get any form that is *tiny*. The first row that applies decides:
 //!
 //! | Block | Peer | Form |
 //! |---|---|---|
 //! | any | It is catching up | the header |
-//! | This node's own, with a proof of space | It confirms such proofs | the proof, which is the header |
-//! | any | not one of the first | the header |
+//! | So large that the uplink is the limit | any | the header, in its turn; see `turns` |
 //! | Large enough for the compact form, and both sides use that | one of the first | the compact block, or the header if it is padded |
 //! | Small enough to be sent without a request | one of the first | the whole block |
-//! | any other | one of the first | the header |
+//! | Tiny | any | the whole block |
+//! | Tiny in the compact form, and both sides use that | any | the compact block |
+//! | any other | any | the header |
+//!
+//! If this node has mined the block with a proof of space, a peer that confirms such proofs always gets the header, as a proof. It is
+//! never one of the first.
 
 use super::Relay;
 use crate::chain::{Block, BlockId, Hash256, Header, Ledger, Mempool, Seal, Transaction};
 use crate::proto::context::Context;
-use crate::proto::limits::{COMPACT_BLOCK_BYTES, EAGER_BLOCK_BYTES};
+use crate::proto::limits::{COMPACT_BLOCK_BYTES, EAGER_BLOCK_BYTES, TINY_BLOCK_BYTES};
 use crate::proto::peers::{Peer, Peers};
 use crate::proto::{ConnectionId, Event, Time};
 use crate::small_map::SmallMap;
@@ -25,44 +29,105 @@ use rand::Rng;
 use std::cmp::Reverse;
 use std::sync::Arc;
 
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Form {
+    Whole,
+    Compact,
+    Header,
+}
+
+impl Form {
+    /// Applies the table at the top of this file to a peer that doesn't have to wait for its turn.
+    fn choose(cx: &Context, block: &Block, peer: &Peer, is_first: bool) -> Self {
+        let size = block.size() + cx.block_padding;
+        let both_use_compact = cx.config.relay.compact_blocks && peer.capabilities.has(Capabilities::COMPACT_BLOCKS);
+
+        if is_first && both_use_compact && size > COMPACT_BLOCK_BYTES {
+            return if is_sent_compact(cx, block) { Self::Compact } else { Self::Header };
+        }
+        if is_first && size <= EAGER_BLOCK_BYTES {
+            return Self::Whole;
+        }
+
+        if peer.is_catching_up() || !cx.config.is_fan_out_automatic() {
+            Self::Header
+        } else if size <= TINY_BLOCK_BYTES {
+            Self::Whole
+        } else if both_use_compact && cx.block_padding == 0 && compact_size(block) <= TINY_BLOCK_BYTES {
+            Self::Compact
+        } else {
+            Self::Header
+        }
+    }
+}
+
 /// The peers that get a new block, by its form.
 #[derive(Default)]
 struct Receivers {
-    proof: Vec<ConnectionId>,
-    compact: Vec<ConnectionId>,
     whole: Vec<ConnectionId>,
+    compact: Vec<ConnectionId>,
     header: Vec<ConnectionId>,
 }
 
 impl Receivers {
-    /// Applies the table at the top of this file to peers in the order of their reputation.
-    fn choose(cx: &Context, peers: &Peers, block: &Block, mut ranked: Vec<ConnectionId>) -> Self {
-        let is_catching_up = |connection: &mut ConnectionId| peers.get(connection).is_some_and(Peer::is_catching_up);
-        let mut receivers = Self { header: ranked.extract_if(.., is_catching_up).collect(), ..Self::default() };
-        if matches!(block.header.seal, Seal::Space { .. }) && block.header.miner == cx.id.account() {
-            receivers.proof = extract_capable(&mut ranked, peers, Capabilities::ACCEPTANCE);
-        }
+    /// Takes the peers in the order of their reputation.
+    fn choose(cx: &Context, peers: &Peers, block: &Block, ranked: &[ConnectionId]) -> Self {
+        let mut receivers = Self::default();
+        let mut first = 0;
+        for &connection in ranked {
+            let Some(peer) = peers.get(&connection) else { continue };
+            let gets_proof = gets_proof(cx, &block.header, peer);
+            let is_first = first < cx.config.relay.fan_out && !peer.is_catching_up() && !gets_proof;
+            first += usize::from(is_first);
 
-        receivers.header.extend(ranked.split_off(ranked.len().min(cx.config.relay.fan_out)));
-        let mut first = ranked;
-
-        let size = block.size() + cx.block_padding;
-        if cx.config.relay.compact_blocks && size > COMPACT_BLOCK_BYTES {
-            let capable = extract_capable(&mut first, peers, Capabilities::COMPACT_BLOCKS);
-            if is_sent_compact(cx, block) {
-                receivers.compact = capable;
-            } else {
-                receivers.header.extend(capable);
+            let form = Form::choose(cx, block, peer, is_first);
+            match form {
+                Form::Whole => receivers.whole.push(connection),
+                Form::Compact => receivers.compact.push(connection),
+                Form::Header => {}
             }
-        }
-
-        if size <= EAGER_BLOCK_BYTES {
-            receivers.whole = first;
-        } else {
-            receivers.header.extend(first);
+            if form == Form::Header || gets_proof {
+                receivers.header.push(connection);
+            }
         }
         receivers
     }
+
+    fn send(self, cx: &mut Context, peers: &mut Peers, block: &Arc<Block>) {
+        if !self.compact.is_empty() {
+            let message = compact_block(block, cx.rng.next_u64(), false);
+            peers.broadcast(cx, self.compact, message);
+        }
+        peers.broadcast(cx, self.whole, Message::NewBlock { block: block.clone() });
+
+        // Last, or a peer that gets a proof beside the block would request the block again.
+        announce_header(cx, peers, block.header, self.header);
+    }
+}
+
+/// Sends the header of a new block, as a proof to the peers that confirm it.
+pub(super) fn announce_header(cx: &mut Context, peers: &mut Peers, header: Header, mut receivers: Vec<ConnectionId>) {
+    let confirms = |connection: &mut ConnectionId| peers.get(connection).is_some_and(|peer| gets_proof(cx, &header, peer));
+    let confirming = receivers.extract_if(.., confirms).collect();
+    peers.broadcast(cx, confirming, Message::ProofSubmission { header });
+
+    // It is more urgent than headers that were requested.
+    peers.broadcast_with_priority(cx, receivers, Message::Headers { answer: false, headers: vec![header] }, Priority::High);
+}
+
+fn gets_proof(cx: &Context, header: &Header, peer: &Peer) -> bool {
+    let is_own_proof = matches!(header.seal, Seal::Space { .. }) && header.miner == cx.id.account();
+    is_own_proof && peer.capabilities.has(Capabilities::ACCEPTANCE) && !peer.is_catching_up()
+}
+
+/// Notes that these peers are told of a block.
+pub(super) fn note_announced(cx: &mut Context, peers: &mut Peers, id: BlockId, receivers: &[ConnectionId]) {
+    for connection in receivers {
+        if let Some(peer) = peers.get_mut(connection) {
+            peer.sync.note_block(id);
+        }
+    }
+    cx.report_relayed(Hash256(id.0), receivers);
 }
 
 /// The peers that are not known to have a block, the one with the best reputation first.
@@ -73,32 +138,15 @@ fn rank_peers_without(id: &BlockId, peers: &Peers, now: Time) -> Vec<ConnectionI
     ranked.into_iter().map(|(_, connection)| connection).collect()
 }
 
-/// Removes and returns the peers that have a capability.
-fn extract_capable(connections: &mut Vec<ConnectionId>, peers: &Peers, capability: Capabilities) -> Vec<ConnectionId> {
-    connections.extract_if(.., |connection| peers.get(connection).is_some_and(|peer| peer.capabilities.has(capability))).collect()
-}
-
 impl Relay {
     /// Announces a new tip.
-    pub(crate) fn announce_block(&self, cx: &mut Context, peers: &mut Peers, block: &Arc<Block>, id: BlockId) {
-        let ranked = rank_peers_without(&id, peers, cx.now);
-        for connection in &ranked {
-            if let Some(peer) = peers.get_mut(connection) {
-                peer.sync.note_block(id);
-            }
-        }
-        cx.report_relayed(Hash256(id.0), &ranked);
+    pub(crate) fn announce_block(&mut self, cx: &mut Context, peers: &mut Peers, block: &Arc<Block>, id: BlockId) {
+        let mut ranked = rank_peers_without(&id, peers, cx.now);
+        self.turns.take_receivers(cx, peers, block, id, &mut ranked);
 
-        let receivers = Receivers::choose(cx, peers, block, ranked);
-        peers.broadcast(cx, receivers.proof, Message::ProofSubmission { header: block.header });
-        if !receivers.compact.is_empty() {
-            let message = compact_block(block, cx.rng.next_u64(), false);
-            peers.broadcast(cx, receivers.compact, message);
-        }
-        peers.broadcast(cx, receivers.whole, Message::NewBlock { block: block.clone() });
-        // The header of a new block is more urgent than headers that were requested.
-        let header = Message::Headers { answer: false, headers: vec![block.header] };
-        peers.broadcast_with_priority(cx, receivers.header, header, Priority::High);
+        note_announced(cx, peers, id, &ranked);
+        Receivers::choose(cx, peers, block, &ranked).send(cx, peers, block);
+        self.turns.offer_if_due(cx, peers);
     }
 
     /// Tells peers that blocks which they mined are on the main chain.
@@ -139,6 +187,7 @@ impl Relay {
     ) {
         match ledger.body(&id).filter(|block| is_sent_compact(cx, block) && ledger.is_valid(&id)) {
             Some(block) => {
+                self.turns.note_upload(cx, &block.header, compact_size(&block));
                 let message = compact_block(&block, cx.rng.next_u64(), true);
                 peers.serve(cx, connection, message);
             }
@@ -178,6 +227,17 @@ pub(crate) struct PartialBlock {
 /// announced, and sent whole on request.
 fn is_sent_compact(cx: &Context, block: &Block) -> bool {
     block.size() > COMPACT_BLOCK_BYTES && cx.block_padding == 0
+}
+
+/// About how many bytes the compact form of a block has.
+fn compact_size(block: &Block) -> usize {
+    Header::SIZE + block.transactions.len() * size_of::<u32>()
+}
+
+/// The bytes that a peer gets if it requests a new block.
+pub(super) fn requested_size(cx: &Context, block: &Block) -> usize {
+    let is_compact = cx.config.relay.compact_blocks && is_sent_compact(cx, block);
+    if is_compact { compact_size(block) } else { block.size() + cx.block_padding }
 }
 
 /// The compact form of a block: instead of its transactions, it contains a short id of each. The receiver takes them from its mempool.

@@ -1,11 +1,12 @@
 //! Relay: announces blocks and transactions to peers, and serves what they request.
 //!
-//! Both spread by gossip. A small new block is sent in full to a few peers, and the others get its header or a compact block (as in
-//! BIP 152). A transaction is pushed in full over a few links and announced by its id over the others, as `gossip` describes.
+//! Both spread by gossip. A small new block is sent in full or as a compact block (as in BIP 152), and a large one is announced by
+//! its header. A transaction is pushed in full over a few links and announced by its id over the others, as `gossip` describes.
 //!
 //! | File | Topic |
 //! |---|---|
 //! | `blocks` | announces blocks |
+//! | `turns` | offers a large block to one peer after another |
 //! | `sharing` | announces the tip during a catch-up |
 //! | `uploads` | serves requested blocks |
 //! | `transactions` | requests, checks and passes on transactions |
@@ -19,6 +20,7 @@ mod polls;
 mod rejections;
 mod sharing;
 mod transactions;
+mod turns;
 mod uploads;
 
 use super::feed::Feed;
@@ -35,6 +37,7 @@ use polls::Polls;
 use rejections::Rejection;
 use std::collections::{BTreeMap, VecDeque};
 use transactions::Check;
+use turns::Turns;
 
 /// Relays blocks and transactions.
 pub(crate) struct Relay {
@@ -46,6 +49,7 @@ pub(crate) struct Relay {
     /// The oldest first.
     rejections: VecDeque<Rejection>,
     polls: Polls,
+    pub(super) turns: Turns,
     /// Blocks that are being read from the store, by request: the peer that requested them.
     loads: SmallMap<u64, ConnectionId>,
     /// Whether the timer for announcing the tip of a catch-up is set.
@@ -67,6 +71,7 @@ impl Relay {
             checking: 0,
             rejections: VecDeque::new(),
             polls: Polls::default(),
+            turns: Turns::default(),
             loads: SmallMap::new(),
             is_sharing_due: false,
             accepted: RecentIds::default(),

@@ -8,6 +8,7 @@
 //! that from a missing block, because it overtakes the answers to earlier requests.
 
 use super::Relay;
+use super::turns::Turns;
 use crate::chain::{Block, BlockId, Hash256, Ledger};
 use crate::proto::context::Context;
 use crate::proto::limits::{KEPT_REQUESTS, LOADS_PER_PEER, QUEUED_REQUESTS};
@@ -64,7 +65,7 @@ impl Relay {
             }
 
             match locate(ledger, loaded, &id) {
-                Location::Memory(block) => send_if_room(cx, peers, connection, block),
+                Location::Memory(block) => send_if_room(cx, peers, &mut self.turns, connection, block),
                 Location::Nowhere => {
                     uploads.waiting.pop_front();
                     peers.send(cx, connection, Message::NotFound { ids: vec![Hash256(id.0)] });
@@ -105,7 +106,7 @@ fn locate(ledger: &Ledger, loaded: &Loaded, id: &BlockId) -> Location {
 }
 
 /// Answers the first request, unless its block is larger than expected and has to wait.
-fn send_if_room(cx: &mut Context, peers: &mut Peers, connection: ConnectionId, block: Arc<Block>) {
+fn send_if_room(cx: &mut Context, peers: &mut Peers, turns: &mut Turns, connection: ConnectionId, block: Arc<Block>) {
     let Some(peer) = peers.get_mut(&connection) else { return };
     let uploads = &mut peer.relay.uploads;
     uploads.block_size = block.size() + cx.block_padding;
@@ -113,6 +114,7 @@ fn send_if_room(cx: &mut Context, peers: &mut Peers, connection: ConnectionId, b
         return;
     }
     uploads.waiting.pop_front();
+    turns.note_upload(cx, &block.header, uploads.block_size);
 
     let mut marker = None;
     if peer.capabilities.has(Capabilities::QUEUED_BLOCKS) && uploads.count_block() {

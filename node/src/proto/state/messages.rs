@@ -85,10 +85,14 @@ impl State {
                 {
                     peer.ping.busy_until_height = last.height;
                 }
+                relay.turns.note_headers(cx.now);
                 peers.serve(cx, connection, Message::Headers { answer: true, headers });
             }
             Message::GetHeadersUntil { locator, last, limit } => {
-                let headers = headers_until(&sync.ledger, locator, last, MAX_HEADERS.min(*limit as usize));
+                let mut headers = headers_until(&sync.ledger, locator, last, MAX_HEADERS.min(*limit as usize));
+                if *limit == 1 {
+                    relay.turns.hide_from_check(peers, connection, &mut headers);
+                }
                 peers.serve(cx, connection, Message::Headers { answer: true, headers });
             }
             Message::Headers { answer, headers } => sync.on_headers(cx, peers, connection, *answer, headers),

@@ -357,6 +357,7 @@ impl State {
             Timer::AnnounceLate(Feed::Published, stage) => self.protocols.announce_late(cx, peers, stage),
             Timer::SendQueued => self.send_queued(self.peers.uplink_room(&self.cx)),
             Timer::Share => self.relay.on_share_timer(cx, peers, &self.sync.ledger),
+            Timer::Turn => self.relay.turns.offer_if_due(cx, peers),
             Timer::Repair => self.repair(),
             Timer::Dial => self.discovery.on_dial_timer(cx, peers),
             Timer::Exchange => self.discovery.on_exchange_timer(cx, peers),

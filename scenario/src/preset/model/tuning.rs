@@ -24,6 +24,8 @@ pub struct Tuning {
 #[serde(default)]
 pub struct Relay {
     /// How many peers get a new block in full. The rest get its header.
+    #[serde(skip_serializing_if = "is_automatic")]
+    #[schemars(extend("x-default" = "3, but all get a tiny block, and they take turns for one that fills the uplink"))]
     #[schemars(range(max = MAX_CONNECTIONS))]
     pub fan_out: u32,
     /// Send transactions in full ("push"), as ids first ("announce"), or in full until a peer has other sources ("mixed").
@@ -59,14 +61,22 @@ pub struct Relay {
     pub seen_time: Option<Duration>,
 }
 
+impl Relay {
+    /// The value of [`Relay::fan_out`] if none is given. Like an unlimited bandwidth, it's beyond the numbers that a file may have.
+    pub const AUTOMATIC_FAN_OUT: u32 = u32::MAX;
+}
+
+fn is_automatic(fan_out: &u32) -> bool {
+    *fan_out == Relay::AUTOMATIC_FAN_OUT
+}
+
 impl Default for Relay {
     fn default() -> Self {
-        let proto::Relay { fan_out, mesh, .. } = proto::Relay::default();
         Self {
-            fan_out: fan_out as u32,
+            fan_out: Self::AUTOMATIC_FAN_OUT,
             transactions: TransactionRelay::Mixed,
             delay: None,
-            mesh: mesh as u32,
+            mesh: proto::Relay::default().mesh as u32,
             bandwidth: None,
             peer_bandwidth: None,
             message_rate: None,
@@ -268,7 +278,10 @@ impl Tuning {
     pub fn apply(&self, config: &mut Config) {
         let Self { relay, sync, reputation, discovery, timing } = self;
         let limit = |rate| Some(rate).filter(|rate| *rate != UNLIMITED);
-        config.relay.fan_out = relay.fan_out as usize;
+        if !is_automatic(&relay.fan_out) {
+            config.relay.fan_out = relay.fan_out as usize;
+            config.has_explicit_fan_out = true;
+        }
         config.relay.push_transactions = relay.transactions == TransactionRelay::Push;
         config.relay.announce_transactions = relay.transactions == TransactionRelay::Announce;
         config.relay.mesh = relay.mesh as usize;
