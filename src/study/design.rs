@@ -107,6 +107,7 @@ pub(crate) struct Study {
     pub base: Preset,
     pub hash: String,
     hash_of_0_1_0: String,
+    hash_before_0_1_7: String,
     is_built_in: bool,
     /// Whether the hash also covers the programs of protocols.
     has_programs: bool,
@@ -129,7 +130,9 @@ impl Study {
         // The results have the seed of each run.
         let base = base.with_seed(0)?;
         let hash = hash_with_draws(&base);
-        let hash_of_0_1_0 = preset_hash_of_0_1_0(&base);
+        let earlier = Preset { relay: base.relay.as_stored_before_0_1_7(), ..base.clone() };
+        let hash_of_0_1_0 = preset_hash_of_0_1_0(&earlier);
+        let hash_before_0_1_7 = hash_with_draws(&earlier);
         check_size(vary, &seeds)?;
 
         // Lists are no columns, but a missing one would be.
@@ -158,6 +161,7 @@ impl Study {
             base,
             hash,
             hash_of_0_1_0,
+            hash_before_0_1_7,
             is_built_in,
             has_programs: false,
             vary: vary.to_vec(),
@@ -210,7 +214,9 @@ impl Study {
         }
         let programs = protocols.hash();
         self.has_programs = programs.is_some();
-        self.hash.extend(programs.map(|programs| format!("-{programs}")));
+        let suffix = programs.map(|programs| format!("-{programs}")).unwrap_or_default();
+        self.hash.push_str(&suffix);
+        self.hash_before_0_1_7.push_str(&suffix);
 
         let preset = self.preset(0)?;
         // The run with the same number reports a panic.
@@ -390,7 +396,11 @@ impl Study {
     /// The run of a row; `None` if other values or seeds are requested now. Fails if the row is not from this study.
     pub(crate) fn find(&self, row: &[String]) -> Result<Option<usize>, String> {
         let (preset, name) = (self.cell(row, "preset"), &self.base.name);
-        let hash = if self.version(row) == "0.1.0" && !self.has_programs { &self.hash_of_0_1_0 } else { &self.hash };
+        let hash = match self.version(row) {
+            "0.1.0" if !self.has_programs => &self.hash_of_0_1_0,
+            "0.1.0" | "0.1.1" | "0.1.2" | "0.1.3" | "0.1.4" | "0.1.5" | "0.1.6" => &self.hash_before_0_1_7,
+            _ => &self.hash,
+        };
         if self.cell(row, HASH).split('+').next() != Some(hash) && !self.has_earlier_built_in(row) {
             return Err(match preset == name {
                 true if self.has_programs => {

@@ -480,7 +480,7 @@ pub const STEADY_LAG: u64 = 2;
 pub(super) const TIP_CHECK: (Duration, Duration) = (Duration::from_secs(4), Duration::from_secs(60));
 /// Interval at which a peer on a rival branch is asked whether it still is. One header answers that.
 pub(super) const RIVAL_PROBE: Duration = Duration::from_secs(5);
-/// Interval at which such a branch is weighed again while it is the lighter one. That takes all its headers.
+/// Interval at which such a branch is weighed again while it is the lighter one, in case an announcement was missed.
 pub(super) const RIVAL_WEIGHING: Duration = Duration::from_secs(30);
 /// Time that a peer gets to leave a rival branch before that is reported. It usually learns of the final block a moment later.
 pub(super) const RIVAL_GRACE: Duration = Duration::from_secs(10);

@@ -288,9 +288,12 @@ pub(super) fn check_clock(cx: &mut Context, ledger: &Ledger) -> bool {
     }
 
     // Unlike the difference, the date stays the same, so there is only one warning.
-    let date = humantime::format_rfc3339_seconds(UNIX_EPOCH + Duration::from_millis(latest.min(LAST_DATE_MS)));
+    let date = |time: u64| humantime::format_rfc3339_seconds(UNIX_EPOCH + Duration::from_millis(time.min(LAST_DATE_MS)));
+    let reached = date(latest);
+    // Rounded up, because the date has no milliseconds.
+    let resumes = date(latest.saturating_sub(MAX_FUTURE_MS).saturating_add(999));
     let error = format!(
-        "the clock is behind the chain, which has reached {date}. Correct the clock: new blocks may not be valid before then"
+        "the clock is behind the chain, which has reached {reached}. Correct the clock. If it's right, mining resumes by {resumes}"
     );
     cx.report(Failure::CLOCK.into(), Some(error));
     cx.set_timer(MAINTENANCE, Timer::Maintenance);

@@ -8,7 +8,7 @@ mod uploads;
 mod window;
 
 pub(crate) use header_states::{Credibility, HeaderFlow, Side};
-pub(crate) use refused_chain::RefusedChain;
+pub(crate) use refused_chain::{ChainEnd, Refusal, RefusedChain, UnstoredBlock};
 pub(crate) use window::Sample;
 
 use super::limits::{
@@ -245,9 +245,7 @@ pub(crate) struct LowWorkChain {
     pub(crate) fork: BlockId,
     /// The last header of each message so far: 32 bytes for every 2,000 headers. It commits to all headers before it.
     pub(crate) checkpoints: VecDeque<BlockId>,
-    pub(crate) last: BlockId,
-    pub(crate) height: u64,
-    pub(crate) work: u128,
+    pub(crate) last: UnstoredBlock,
     /// It had enough work, and its headers are requested again to be stored.
     pub(crate) is_proven: bool,
 }

@@ -1,22 +1,25 @@
-//! A chain that a peer has proved with headers which this node cannot store.
+//! A chain that a peer has shown with headers which this node doesn't store.
 
 use super::{PeerSync, Side};
-use crate::chain::{BlockId, Ledger};
+use crate::chain::{BlockId, Header, Ledger, Seal};
 use crate::proto::context::Context;
 use crate::proto::limits::RIVAL_GRACE;
 use crate::proto::{Obstacle, Time};
 use std::time::Duration;
 
-pub(crate) enum RefusedChain {
+/// How many of its last blocks are remembered. After a deeper reorg, the chain's headers are downloaded again.
+const LAST_BLOCKS: usize = 8;
+
+pub(crate) struct RefusedChain {
+    pub(crate) reason: Refusal,
+    pub(crate) end: ChainEnd,
+}
+
+pub(crate) enum Refusal {
     FromTheFuture {
-        work: u128,
-        /// The height of its last header.
-        height: u64,
-        /// The latest time in its headers, which need not be that of the last one.
-        time: u64,
         /// How far ahead of the clock a header may be, in milliseconds.
         allowed: u64,
-        /// What this node's clock must show for the first refused header; `None` once that is requested again.
+        /// What this node's clock must show for the headers to be requested again; `None` once they are.
         due: Option<u64>,
     },
     Rival {
@@ -28,21 +31,121 @@ pub(crate) enum RefusedChain {
         since: Time,
         next_probe: Time,
     },
+    LowWork {
+        /// The last known block below it.
+        fork: BlockId,
+    },
+}
+
+/// A block whose header isn't stored.
+#[derive(Clone, Copy)]
+pub(crate) struct UnstoredBlock {
+    pub(crate) id: BlockId,
+    pub(crate) height: u64,
+    /// That of the chain up to here.
+    pub(crate) work: u128,
+}
+
+/// What a chain has proved to anybody who lacks its earlier headers.
+#[derive(Clone, Copy)]
+pub(crate) struct Proof {
+    pub(crate) work: u128,
+    pub(crate) height: u64,
+    /// The latest time in its headers, which need not be that of the last one.
+    pub(crate) time: u64,
+}
+
+/// The last blocks of a chain: enough to follow it, one header at a time.
+#[derive(Default)]
+pub(crate) struct ChainEnd {
+    /// The oldest first.
+    blocks: Vec<UnstoredBlock>,
+    /// `None` for a chain of low work, whose first header isn't checked.
+    pub(crate) proof: Option<Proof>,
+}
+
+impl ChainEnd {
+    /// The end of consecutive headers, whose parent's chain has this work.
+    pub(crate) fn of(parent_work: u128, headers: &[Header]) -> Self {
+        let mut end = Self::default();
+        end.append(parent_work, headers);
+        end
+    }
+
+    /// The same for a chain whose first header is sound.
+    pub(crate) fn proven(parent_work: u128, first: &Header, rest: &[Header]) -> Self {
+        let work = parent_work.saturating_add(first.difficulty.into());
+        let mut end = Self::of(parent_work, std::slice::from_ref(first));
+        end.proof = Some(Proof { work, height: first.height, time: first.time });
+        end.append(work, rest);
+        end
+    }
+
+    pub(crate) fn last(&self) -> Option<&UnstoredBlock> {
+        self.blocks.last()
+    }
+
+    /// The start of a locator. It leaves out the last block, so that a peer which is still on this chain shows that with its answer.
+    pub(crate) fn locator(&self) -> impl Iterator<Item = BlockId> {
+        self.blocks.iter().rev().skip(1).map(|block| block.id)
+    }
+
+    /// Goes on with consecutive headers if they follow one of the last blocks. Returns whether they do.
+    pub(crate) fn follow(&mut self, headers: &[Header]) -> bool {
+        let Some(first) = headers.first() else { return false };
+        let Some(parent) = self.blocks.iter().position(|block| block.id == first.parent) else { return false };
+
+        self.blocks.truncate(parent + 1);
+        self.append(self.blocks[parent].work, headers);
+        true
+    }
+
+    /// Stops at the first header that lacks the work which it states.
+    fn append(&mut self, mut work: u128, headers: &[Header]) {
+        for header in headers {
+            let id = header.id();
+            if !header.has_work(&id) {
+                return;
+            }
+
+            // Other seals can't be checked without the headers before them, so the proof ends at the first one.
+            let parent_work = work;
+            work = work.saturating_add(header.difficulty.into());
+            if let Some(proof) = &mut self.proof
+                && parent_work <= proof.work
+                && matches!(header.seal, Seal::Work { .. })
+            {
+                *proof = Proof { work, height: header.height, time: proof.time.max(header.time) };
+            }
+
+            if self.blocks.len() == LAST_BLOCKS {
+                self.blocks.remove(0);
+            }
+            self.blocks.push(UnstoredBlock { id, height: header.height, work });
+        }
+    }
 }
 
 impl PeerSync {
+    pub(crate) fn refusal(&self) -> Option<&Refusal> {
+        Some(&self.refused.as_deref()?.reason)
+    }
+
     /// Why the node cannot follow the peer at the moment.
     pub(crate) fn obstacle(&self, cx: &Context, ledger: &Ledger) -> Option<Obstacle> {
-        match *self.refused.as_deref()? {
-            RefusedChain::FromTheFuture { work, height, time, allowed, .. } => {
+        let chain = self.refused.as_deref()?;
+        match chain.reason {
+            Refusal::FromTheFuture { allowed, .. } => {
+                let Proof { work, height, time } = chain.end.proof?;
                 let ahead = time.saturating_sub(cx.clock());
                 let is_current = ahead > allowed && ledger.is_outweighed_by(work);
                 is_current.then_some(Obstacle::Clock { height, ahead: Duration::from_millis(ahead) })
             }
-            RefusedChain::Rival { fork, has_more_work, since, .. } => {
+            Refusal::Rival { fork, has_more_work, since, .. } => {
                 let is_current = self.side != Side::Same && cx.now.since(since) >= RIVAL_GRACE;
                 is_current.then_some(Obstacle::FinalBlock { fork, has_more_work })
             }
+            Refusal::LowWork { .. } => None,
         }
     }
 }

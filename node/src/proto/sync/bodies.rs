@@ -4,6 +4,7 @@
 //! ledger takes is validated by the driver, once its parent is. The verdict then rewards or penalizes the peer that sent it.
 
 use super::Synchronizer;
+use super::headers::Occasion;
 use super::low_work::has_low_work;
 use crate::chain::{Block, BlockError, BlockId, Connected, Hash256, HeaderError, Verdict};
 use crate::proto::context::Context;
@@ -167,7 +168,11 @@ impl Synchronizer {
                 self.add_body(cx, peers, Some(connection), id, block);
                 self.limit_headers(peers);
             }
-            Err(HeaderError::UnknownParent(_)) => self.on_unknown_chain(cx, peers, connection, Some(id)),
+            Err(HeaderError::UnknownParent(_)) => {
+                if !self.follow_refused(cx, peers, connection, Occasion::Announcement, slice::from_ref(&block.header)) {
+                    self.on_unknown_chain(cx, peers, connection, Some(id));
+                }
+            }
             Err(error) => self.on_header_error(cx, peers, connection, slice::from_ref(&block.header), error),
         }
     }

@@ -17,7 +17,7 @@ use super::line::Line;
 use crate::chain::Header;
 use crate::proto::context::Context;
 use crate::proto::limits::{RECENT_BLOCK_TIMES, SHARING_TIMEOUT, STEADY_LAG, WITHHELD_PATIENCE};
-use crate::proto::peer_data::{Credibility, Side};
+use crate::proto::peer_data::{Credibility, Refusal, Side};
 use crate::proto::peers::{Peer, Peers};
 use crate::proto::{ConnectionId, Direction, Time};
 
@@ -97,7 +97,7 @@ impl Synchronizer {
 
     /// Whether a peer had more work at its handshake than the node has now, on a chain that the node doesn't refuse.
     fn is_ahead(&self, peer: &Peer) -> bool {
-        let is_refused = peer.sync.refused.is_some() || peer.sync.side != Side::Same;
+        let is_refused = matches!(peer.sync.refusal(), Some(Refusal::FromTheFuture { .. })) || peer.sync.side != Side::Same;
         self.ledger.is_outweighed_by(peer.sync.work_at_handshake) && !is_refused
     }
 

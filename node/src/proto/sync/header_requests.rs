@@ -9,11 +9,10 @@ use super::tip_checks::take_check;
 use crate::chain::{BlockId, Ledger};
 use crate::proto::context::Context;
 use crate::proto::limits::{ANSWER_TIMEOUT, HEADERS_PATIENCE, HEADERS_TRIPS, LONGEST_ANSWER_TIMEOUT};
-use crate::proto::peer_data::{HeaderFlow, HeadersRequest, RefusedChain, Side};
+use crate::proto::peer_data::{HeaderFlow, HeadersRequest, Side};
 use crate::proto::peers::{Peer, Peers};
 use crate::proto::timers::Timer;
 use crate::proto::{ConnectionId, Direction, Event, Requested, Time};
-use crate::wire::Message;
 use crate::wire::limits::MAX_HEADERS;
 use std::cmp::Reverse;
 use std::time::Duration;
@@ -122,7 +121,7 @@ impl Synchronizer {
             may_be_answered: false,
             timeout: ANSWER_TIMEOUT.max(cx.config.timing.shortest_request_timeout()),
         });
-        let message = self.probe(peer, cx.now).unwrap_or(Message::GetHeaders { locator });
+        let message = self.probe(peer, cx.now).unwrap_or_else(|| self.request_beyond_refused(peer, locator));
         let patience = headers_patience(cx, peers, connection);
         cx.set_timer(patience, Timer::Headers(connection, request));
         cx.event(Event::RequestSent { connection, request: Requested::Headers });
@@ -140,13 +139,7 @@ impl Synchronizer {
 
         peer.note_answer(now);
         self.has_offers = true;
-        if peer.sync.side == Side::Probed {
-            return Asked::Probe;
-        }
-
-        // The answer shows anew what is still ahead of the clock.
-        peer.sync.refused.take_if(|chain| matches!(**chain, RefusedChain::FromTheFuture { .. }));
-        Asked::Headers
+        if peer.sync.side == Side::Probed { Asked::Probe } else { Asked::Headers }
     }
 
     /// A request for headers was not answered in time.

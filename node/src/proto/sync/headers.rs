@@ -8,6 +8,7 @@
 //! | The answer to a probe | It only shows which side the peer is on; see `rivals` |
 //! | The answer to a check | Unless it's empty, the node asks for the chain; see `tip_checks` |
 //! | The headers are not consecutive | The peer is penalized |
+//! | They go on with a chain that the node refuses | None is stored; see `refused` |
 //! | One is on a branch without the final block | None is stored; see `rivals` |
 //! | Their chain has too little work | None is stored yet; see `low_work` |
 //! | The parent of the first is unknown | After an announcement, the node asks for the chain. For an answer, the peer is penalized, unless the node has dropped what it asked after |
@@ -21,7 +22,7 @@ use super::low_work::{Weight, judge_weight};
 use crate::chain::{BlockId, Header, HeaderError};
 use crate::proto::context::Context;
 use crate::proto::limits::KNOWN_BLOCKS_PER_PEER;
-use crate::proto::peer_data::{Credibility, HeaderFlow};
+use crate::proto::peer_data::{Credibility, HeaderFlow, Refusal};
 use crate::proto::peers::{Peer, Peers};
 use crate::proto::{ConnectionId, Direction, Misbehavior};
 use crate::shared_sort::SharedSort;
@@ -122,6 +123,15 @@ impl Synchronizer {
         if !batch.is_consecutive() {
             return peers.penalize(cx, connection, Misbehavior::UnconnectedHeaders);
         }
+        if self.follow_refused(cx, peers, connection, occasion, headers) {
+            return;
+        }
+
+        let Some(peer) = peers.get_mut(&connection) else { return };
+        if occasion == Occasion::Answer {
+            // The answer shows anew what the node refuses. Only a probe can show that a peer has left a rival branch.
+            peer.sync.refused.take_if(|chain| !matches!(chain.reason, Refusal::Rival { .. }));
+        }
         if let Some(first) = batch.ids.iter().zip(headers).position(|(id, header)| self.ledger.is_rival(id, header)) {
             return self.on_rival(cx, peers, connection, &headers[first..]);
         }
@@ -161,7 +171,7 @@ impl Synchronizer {
     }
 
     /// A correct answer connects to a block of its locator. But the locator may have named another peer's headers, which the node has
-    /// dropped since, because that peer has left.
+    /// dropped since because that peer has left, or the end of a refused chain, which has moved on since.
     fn on_unconnected_answer(&mut self, cx: &mut Context, peers: &mut Peers, connection: ConnectionId) {
         let asked_after = peers.get(&connection).and_then(|peer| peer.sync.asked_after);
         if asked_after.is_some_and(|id| self.ledger.header(&id).is_none()) {

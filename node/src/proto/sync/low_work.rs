@@ -4,13 +4,16 @@
 //! has nearly as much work as the own one, the node stores only its total work and the last id of each message. In a second pass, it
 //! requests the headers again, compares them with these ids and stores them. This is Bitcoin Core's headers pre-synchronization, with
 //! ids instead of commitments.
+//!
+//! The first pass ends where the chain does, or where it gets too long. The latter is a fault only if the peer claims more work than
+//! this node has. A peer that doesn't has only sent what it was asked for.
 
 use super::Synchronizer;
 use super::headers::{HeaderBatch, Occasion};
-use crate::chain::{Header, Ledger};
+use crate::chain::{BlockId, Header, Ledger};
 use crate::proto::context::Context;
 use crate::proto::limits::{CHEAP_HEADER_DIVISOR, LOW_WORK_HEADERS, LOW_WORK_SLACK};
-use crate::proto::peer_data::{LowWorkChain, PeerSync};
+use crate::proto::peer_data::{ChainEnd, LowWorkChain, PeerSync, Refusal, RefusedChain, UnstoredBlock};
 use crate::proto::peers::Peers;
 use crate::proto::{Direction, Misbehavior};
 use std::collections::VecDeque;
@@ -30,7 +33,7 @@ pub(super) enum Weight {
 }
 
 /// The work that a chain needs for its headers to be stored.
-fn least_work(ledger: &Ledger) -> u128 {
+pub(super) fn least_work(ledger: &Ledger) -> u128 {
     ledger.work_behind_tip(LOW_WORK_SLACK)
 }
 
@@ -38,6 +41,10 @@ fn least_work(ledger: &Ledger) -> u128 {
 pub(super) fn has_low_work(ledger: &Ledger, header: &Header) -> bool {
     let before = ledger.work(&header.parent);
     before.is_some_and(|before| before.saturating_add(u128::from(header.difficulty)) < least_work(ledger))
+}
+
+fn work_of(headers: &[Header]) -> u128 {
+    headers.iter().fold(0, |sum, header| sum.saturating_add(u128::from(header.difficulty)))
 }
 
 /// Weighs consecutive headers. An answer ends the chain of low work that was followed for the peer, unless it continues that chain.
@@ -51,7 +58,7 @@ pub(super) fn judge_weight(ledger: &Ledger, peer: &mut PeerSync, batch: &HeaderB
         return Weight::Forged;
     }
 
-    let added = headers.iter().fold(0u128, |sum, header| sum.saturating_add(u128::from(header.difficulty)));
+    let added = work_of(headers);
     if *occasion == Occasion::Answer
         && let Some(mut chain) = peer.low_work.take()
     {
@@ -62,11 +69,9 @@ pub(super) fn judge_weight(ledger: &Ledger, peer: &mut PeerSync, batch: &HeaderB
             return Weight::Enough;
         }
         // The first pass goes on.
-        if !chain.is_proven && first.parent == chain.last && first.height == chain.height.saturating_add(1) {
+        if !chain.is_proven && first.parent == chain.last.id && first.height == chain.last.height.saturating_add(1) {
             chain.checkpoints.push_back(*end);
-            chain.last = *end;
-            chain.height = last.height;
-            chain.work = chain.work.saturating_add(added);
+            chain.last = UnstoredBlock { id: *end, height: last.height, work: chain.last.work.saturating_add(added) };
             return Weight::LowSoFar(chain);
         }
     }
@@ -81,9 +86,7 @@ pub(super) fn judge_weight(ledger: &Ledger, peer: &mut PeerSync, batch: &HeaderB
         Occasion::Answer => Weight::LowSoFar(LowWorkChain {
             fork: first.parent,
             checkpoints: VecDeque::from([*end]),
-            last: *end,
-            height: last.height,
-            work,
+            last: UnstoredBlock { id: *end, height: last.height, work },
             is_proven: false,
         }),
         Occasion::Announcement if headers.len() > 1 => Weight::LowUnrequested,
@@ -95,14 +98,14 @@ pub(super) fn judge_weight(ledger: &Ledger, peer: &mut PeerSync, batch: &HeaderB
 ///
 /// This node may have mined a few very heavy blocks on its own, which only a long chain outweighs. A peer that it has dialed may
 /// therefore go on while its blocks aren't much cheaper than the chain's first ones. The own chain's work still limits their number.
-fn is_too_long(ledger: &Ledger, chain: &LowWorkChain, direction: Direction) -> bool {
-    let fork_height = ledger.header(&chain.fork).map_or(0, |header| header.height);
-    let length = chain.height.saturating_sub(fork_height);
+pub(super) fn is_too_long(ledger: &Ledger, fork: &BlockId, last: &UnstoredBlock, direction: Direction) -> bool {
+    let fork_height = ledger.header(fork).map_or(0, |header| header.height);
+    let length = last.height.saturating_sub(fork_height);
     if length <= ledger.tip().height.saturating_mul(2).saturating_add(LOW_WORK_HEADERS) {
         return false;
     }
 
-    let work = chain.work.saturating_sub(ledger.work(&chain.fork).unwrap_or(0));
+    let work = last.work.saturating_sub(ledger.work(fork).unwrap_or(0));
     let usual_work = u128::from(length) * u128::from(ledger.spec().initial_difficulty);
     direction == Direction::Inbound || work < usual_work / CHEAP_HEADER_DIVISOR
 }
@@ -118,24 +121,31 @@ impl Synchronizer {
         mut chain: LowWorkChain,
     ) {
         let connection = batch.from;
-        let Some(direction) = peers.get(&connection).map(|peer| peer.direction) else { return };
-        let locator = if chain.work >= least_work(&self.ledger) {
+        let Some(peer) = peers.get_mut(&connection) else { return };
+        let is_too_long = is_too_long(&self.ledger, &chain.fork, &chain.last, peer.direction);
+
+        let locator = if chain.last.work >= least_work(&self.ledger) {
             chain.is_proven = true;
             self.ledger.locator(&chain.fork)
-        } else if !batch.is_full_answer() {
-            // There are no more headers. If the peer claimed more work, the claim was wrong.
-            if let Some(peer) = peers.get_mut(&connection) {
-                peer.sync.work = peer.sync.work.min(chain.work);
-            }
-            return self.schedule(cx, peers);
-        } else if is_too_long(&self.ledger, &chain, direction) {
+        } else if batch.is_full_answer() && !is_too_long {
+            vec![chain.last.id, chain.fork]
+        } else if batch.is_full_answer() && self.ledger.is_outweighed_by(peer.sync.work) {
             return peers.penalize(cx, connection, Misbehavior::LowWork);
         } else {
-            vec![chain.last, chain.fork]
+            refuse(&mut peer.sync, batch, &chain);
+            return self.schedule(cx, peers);
         };
         self.request_headers_after(cx, peers, connection, locator);
         if let Some(peer) = peers.get_mut(&connection) {
             peer.sync.low_work = Some(chain);
         }
     }
+}
+
+/// Ends the first pass of a chain that hasn't gained enough work. If the peer claimed more, the claim was wrong.
+fn refuse(peer: &mut PeerSync, batch: &HeaderBatch<'_>, chain: &LowWorkChain) {
+    peer.work = peer.work.min(chain.last.work);
+
+    let end = ChainEnd::of(chain.last.work.saturating_sub(work_of(batch.headers)), batch.headers);
+    peer.refused = Some(Box::new(RefusedChain { reason: Refusal::LowWork { fork: chain.fork }, end }));
 }

@@ -29,6 +29,7 @@
 //! | `wanted` | finds blocks that a protocol names |
 //! | `rivals` | ignores branches without the final block |
 //! | `obstacles` | remembers why a peer's chain cannot be followed, and asks again |
+//! | `refused` | follows the chains that aren't stored, one header at a time |
 //! | `progress` | reports the phase of synchronization and the downloads |
 
 mod bodies;
@@ -45,6 +46,7 @@ mod line;
 mod low_work;
 mod obstacles;
 mod progress;
+mod refused;
 mod rivals;
 mod snapshot;
 mod tip_checks;

@@ -1,49 +1,45 @@
 //! Chains that peers have proved, but that this node cannot follow: their blocks are ahead of its clock, or lack its final block.
 //!
-//! Their headers aren't stored, so the node keeps a summary for each peer. The first refused header must pass all other rules, and those
-//! after it count only with a valid proof of work.
+//! Their headers aren't stored, so the node keeps a summary for each peer; see `refused`. The first refused header must pass all other
+//! rules, and those after it count only with a valid proof of work.
 //!
 //! A peer that leaves such a chain needn't say so, and one with no new blocks has nothing to announce. So the node asks again: for
 //! headers from the future once their time has come, and a rival at intervals.
 
 use super::Synchronizer;
-use crate::chain::{Header, Ledger, Seal};
+use crate::chain::{Header, Ledger};
 use crate::proto::Obstacle;
 use crate::proto::context::Context;
 use crate::proto::limits::RIVAL_PROBE;
-use crate::proto::peer_data::{PeerSync, RefusedChain, Side};
+use crate::proto::peer_data::{ChainEnd, PeerSync, Refusal, RefusedChain, Side};
 use crate::proto::peers::Peers;
 use std::iter::successors;
 
-/// The total work of a chain that ends with consecutive headers, as far as they are verified, and those headers.
-fn weigh<'a>(ledger: &Ledger, headers: &'a [Header]) -> Option<(u128, &'a [Header])> {
+/// The end of a chain of consecutive headers, if the first one follows a known block and is sound.
+fn weigh(ledger: &Ledger, headers: &[Header]) -> Option<ChainEnd> {
     let (first, rest) = headers.split_first()?;
     if !ledger.is_sound(&first.id(), first) {
         return None;
     }
-
-    // Other seals can't be checked without the headers before them.
-    let more = rest.iter().take_while(|header| matches!(header.seal, Seal::Work { .. }) && header.has_work(&header.id())).count();
-    let verified = &headers[..=more];
-    let work = verified.iter().fold(ledger.work(&first.parent)?, |work, header| work.saturating_add(header.difficulty.into()));
-    Some((work, verified))
+    Some(ChainEnd::proven(ledger.work(&first.parent)?, first, rest))
 }
 
 impl Synchronizer {
     /// The first of these headers is more than `allowed` milliseconds ahead of the clock.
     pub(super) fn note_future_chain(&mut self, peer: &mut PeerSync, headers: &[Header], allowed: u64) {
-        let Some((work, verified @ [first, ..])) = weigh(&self.ledger, headers) else { return };
-        let height = verified.last().unwrap_or(first).height;
-        let time = verified.iter().map(|header| header.time).fold(first.time, u64::max);
-        let due = Some(first.time.saturating_sub(allowed));
+        let Some(end) = weigh(&self.ledger, headers) else { return };
 
-        peer.refused = Some(Box::new(RefusedChain::FromTheFuture { work, height, time, allowed, due }));
+        // Each answer repeats the headers that are still refused. If the node waits for half of them, it gets each about twice.
+        let middle = &headers[(headers.len() - 1) / 2];
+        let due = Some(headers[0].time.max(middle.time).saturating_sub(allowed));
+
+        peer.refused = Some(Box::new(RefusedChain { reason: Refusal::FromTheFuture { allowed, due }, end }));
         self.has_obstacles = true;
     }
 
     /// The first of these headers is on a rival branch.
     pub(super) fn note_rival_chain(&mut self, cx: &Context, peer: &mut PeerSync, headers: &[Header]) {
-        let Some((work, _)) = weigh(&self.ledger, headers) else { return };
+        let Some(end) = weigh(&self.ledger, headers) else { return };
         let parent = headers[0].parent;
 
         // A peer can't make this walk long at will: a rival branch doesn't grow, and its unvalidated headers are pruned.
@@ -51,14 +47,18 @@ impl Synchronizer {
         let mut heights = ancestors.map_while(|id| Some((id, self.ledger.header(&id)?.height)));
         let fork = heights.find(|(id, height)| self.ledger.at_height(*height) == Some(*id)).map_or(0, |(_, height)| height);
 
-        let (since, had_more_work) = match peer.refused.as_deref() {
-            Some(RefusedChain::Rival { since, has_more_work, .. }) => (*since, *has_more_work),
+        let (since, had_more_work) = match peer.refusal() {
+            Some(Refusal::Rival { since, has_more_work, .. }) => (*since, *has_more_work),
             _ => (cx.now, false),
         };
-        let has_more_work = had_more_work || self.ledger.is_outweighed_by(work);
-        let next_probe = cx.now + RIVAL_PROBE;
-        peer.refused = Some(Box::new(RefusedChain::Rival { parent, fork, has_more_work, since, next_probe }));
+        let has_more_work = had_more_work || self.is_proven_heavier(&end);
+        let reason = Refusal::Rival { parent, fork, has_more_work, since, next_probe: cx.now + RIVAL_PROBE };
+        peer.refused = Some(Box::new(RefusedChain { reason, end }));
         self.has_obstacles = true;
+    }
+
+    pub(super) fn is_proven_heavier(&self, end: &ChainEnd) -> bool {
+        end.proof.is_some_and(|proof| self.ledger.is_outweighed_by(proof.work))
     }
 
     /// Marks the peers that are to be asked again. [`Synchronizer::schedule`] has to follow.
@@ -68,18 +68,18 @@ impl Synchronizer {
         }
 
         for (_, peer) in peers.iter_mut() {
-            let is_due = match peer.sync.refused.as_deref_mut() {
-                None => continue,
-                Some(RefusedChain::FromTheFuture { due, .. }) => due.take_if(|due| *due <= cx.clock()).is_some(),
-                Some(RefusedChain::Rival { .. }) if peer.sync.side == Side::Same => {
+            let is_due = match peer.sync.refused.as_deref_mut().map(|chain| &mut chain.reason) {
+                None | Some(Refusal::LowWork { .. }) => continue,
+                Some(Refusal::FromTheFuture { due, .. }) => due.take_if(|due| *due <= cx.clock()).is_some(),
+                Some(Refusal::Rival { .. }) if peer.sync.side == Side::Same => {
                     peer.sync.refused = None;
                     continue;
                 }
-                Some(RefusedChain::Rival { next_probe, .. }) if *next_probe <= cx.now => {
+                Some(Refusal::Rival { next_probe, .. }) if *next_probe <= cx.now => {
                     *next_probe = cx.now + RIVAL_PROBE;
                     true
                 }
-                Some(RefusedChain::Rival { .. }) => false,
+                Some(Refusal::Rival { .. }) => false,
             };
             peer.sync.is_due_for_headers |= is_due;
             self.has_offers |= is_due;

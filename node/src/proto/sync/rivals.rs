@@ -8,7 +8,7 @@ use super::Synchronizer;
 use crate::chain::{BlockId, Header};
 use crate::proto::context::Context;
 use crate::proto::limits::RIVAL_WEIGHING;
-use crate::proto::peer_data::{PeerSync, RefusedChain, Side};
+use crate::proto::peer_data::{PeerSync, Refusal, Side};
 use crate::proto::peers::{Peer, Peers};
 use crate::proto::{ConnectionId, Time};
 use crate::wire::{Capabilities, Message};
@@ -28,9 +28,9 @@ fn note_rival(sync: &mut PeerSync, now: Time) {
 
 /// The known block from which the peer's rival branch goes on, if it has proved one.
 fn rival_parent(sync: &PeerSync) -> Option<BlockId> {
-    match sync.refused.as_deref()? {
-        RefusedChain::Rival { parent, .. } => Some(*parent),
-        RefusedChain::FromTheFuture { .. } => None,
+    match sync.refusal()? {
+        Refusal::Rival { parent, .. } => Some(*parent),
+        Refusal::FromTheFuture { .. } | Refusal::LowWork { .. } => None,
     }
 }
 
@@ -67,7 +67,7 @@ impl Synchronizer {
         let final_block = self.ledger.final_block()?;
 
         // Only its headers can show that the branch has overtaken the main chain.
-        let is_heavier = matches!(peer.sync.refused.as_deref(), Some(RefusedChain::Rival { has_more_work: true, .. }));
+        let is_heavier = matches!(peer.sync.refusal(), Some(Refusal::Rival { has_more_work: true, .. }));
         if !is_heavier && now >= peer.sync.next_weighing {
             peer.sync.next_weighing = now + RIVAL_WEIGHING;
             peer.sync.side = Side::Rival;

@@ -15,7 +15,7 @@ use super::Synchronizer;
 use crate::chain::{BlockId, Header};
 use crate::proto::context::Context;
 use crate::proto::limits::{STALLED_BLOCK_TIMES, TIP_CHECK};
-use crate::proto::peer_data::Side;
+use crate::proto::peer_data::{Refusal, Side};
 use crate::proto::peers::{Peer, Peers};
 use crate::proto::{ConnectionId, Time};
 use crate::wire::{Capabilities, Message, encoded_len};
@@ -77,7 +77,7 @@ impl Synchronizer {
     fn has_other_business(&self, peer: &Peer, now: Time) -> bool {
         let sync = &peer.sync;
         let is_asked = sync.headers_request.is_some() || sync.is_due_for_headers || Self::claims_better_chain(peer, &self.ledger);
-        let is_refused = sync.side != Side::Same && sync.refused.is_some();
+        let is_refused = sync.side != Side::Same && matches!(sync.refusal(), Some(Refusal::Rival { .. }));
         let is_downloading = self.is_behind(now, 0) || self.is_catching_up() && !self.requests.is_empty();
         is_asked || is_refused || is_downloading || self.is_paused
     }

@@ -64,6 +64,12 @@ pub struct Relay {
 impl Relay {
     /// The value of [`Relay::fan_out`] if none is given. Like an unlimited bandwidth, it's beyond the numbers that a file may have.
     pub const AUTOMATIC_FAN_OUT: u32 = u32::MAX;
+
+    /// These settings as versions before 0.1.7 stored them. They left out a fan-out of 3, which was the default.
+    #[doc(hidden)]
+    pub fn as_stored_before_0_1_7(self) -> Self {
+        if self.fan_out == 3 { Self { fan_out: Self::AUTOMATIC_FAN_OUT, ..self } } else { self }
+    }
 }
 
 fn is_automatic(fan_out: &u32) -> bool {

@@ -7,8 +7,8 @@ use super::portable_text;
 use crate::error::CliError;
 use crate::lookup::description::{Description, PresetArguments};
 use rumormill_node::util::sanitize;
-use rumormill_scenario::Preset;
 use rumormill_scenario::preset::{Scene, Trigger};
+use rumormill_scenario::{Preset, Relay};
 use std::path::Path;
 use toml::Value;
 
@@ -69,6 +69,10 @@ fn is_in_force(path: &Path, description: &Description, stored: &Preset, changes:
 
 /// What sets the stored preset apart from the given one: `seed = 1, not 2`.
 fn difference(stored: &Preset, given: &Preset) -> Option<String> {
+    let is_stored_automatic = stored.relay.fan_out == Relay::AUTOMATIC_FAN_OUT;
+    let relay = if is_stored_automatic { given.relay.as_stored_before_0_1_7() } else { given.relay };
+    let given = &Preset { relay, ..given.clone() };
+
     let texts = [stored, given].map(|preset| portable_text(&without_notes(preset)));
     if texts[0] == texts[1] {
         return (!has_same_network_file(stored, given)).then(|| "another network file".to_owned());

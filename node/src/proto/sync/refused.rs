@@ -1,0 +1,90 @@
+//! Follows the chains that this node refuses to store, at the cost of one header for each new block.
+//!
+//! A block on such a chain has an unknown parent, which would make the node download all headers again. So it remembers the last blocks
+//! of each peer's chain, with their work. An announced header that follows one of them only moves that end. If one doesn't, the node asks
+//! for the headers after the end. An answer that begins elsewhere shows that the peer has left the chain, and is judged anew.
+//!
+//! | Reason | See | The chain is downloaded again |
+//! |---|---|---|
+//! | It has too little work | `low_work` | once it has enough |
+//! | It is ahead of the clock | `obstacles` | once half of its headers aren't |
+//! | It lacks the final block | `rivals` | never |
+
+use super::Synchronizer;
+use super::headers::Occasion;
+use super::low_work::{is_too_long, least_work};
+use crate::chain::limits::MAX_LOCATOR;
+use crate::chain::{BlockId, Header};
+use crate::proto::ConnectionId;
+use crate::proto::context::Context;
+use crate::proto::peer_data::{Refusal, RefusedChain};
+use crate::proto::peers::{Peer, Peers};
+use crate::wire::{Capabilities, Message};
+
+impl Synchronizer {
+    /// Takes consecutive headers that go on with the peer's refused chain. Returns whether they do.
+    pub(super) fn follow_refused(
+        &mut self,
+        cx: &mut Context,
+        peers: &mut Peers,
+        connection: ConnectionId,
+        occasion: Occasion,
+        headers: &[Header],
+    ) -> bool {
+        let Some(peer) = peers.get_mut(&connection) else { return false };
+        let Some(chain) = peer.sync.refused.as_deref_mut() else { return false };
+        let has_unknown_parent = headers.first().is_some_and(|first| self.ledger.header(&first.parent).is_none());
+        if !has_unknown_parent || !chain.end.follow(headers) {
+            return false;
+        }
+
+        if let Refusal::Rival { has_more_work, .. } = &mut chain.reason {
+            *has_more_work |= self.is_proven_heavier(&chain.end);
+        }
+
+        // Another peer's headers may prove it later.
+        peer.sync.claimed_tip = chain.end.last().map(|last| last.id);
+
+        let is_due = !self.is_still_refused(chain);
+        peer.sync.is_due_for_headers |= is_due;
+        self.has_offers |= is_due;
+        if occasion == Occasion::Answer {
+            // Otherwise, the peer could go on answering like this forever.
+            peer.sync.refused.take_if(|_| is_due);
+            self.end_claim(cx, peers, connection);
+        }
+
+        if is_due || occasion == Occasion::Answer {
+            self.schedule(cx, peers);
+        }
+        true
+    }
+
+    /// The request for the headers after `locator`. It skips those of a chain that the node still refuses.
+    pub(super) fn request_beyond_refused(&self, peer: &mut Peer, locator: Vec<BlockId>) -> Message {
+        let Some(chain) = peer.sync.refused.as_deref().filter(|chain| self.is_still_refused(chain)) else {
+            return Message::GetHeaders { locator };
+        };
+        let locator: Vec<_> = chain.end.locator().chain(locator).take(MAX_LOCATOR).collect();
+        peer.sync.asked_after = locator.first().copied();
+
+        // Further headers wouldn't count, so the only question is whether the peer has left the chain.
+        let is_given_up = match (&chain.reason, chain.end.last()) {
+            (Refusal::LowWork { fork }, Some(last)) => is_too_long(&self.ledger, fork, last, peer.direction),
+            _ => false,
+        };
+        if is_given_up && peer.capabilities.has(Capabilities::RANGES) {
+            return Message::GetHeadersUntil { locator, last: BlockId::default(), limit: 1 };
+        }
+        Message::GetHeaders { locator }
+    }
+
+    fn is_still_refused(&self, chain: &RefusedChain) -> bool {
+        let Some(last) = chain.end.last().filter(|last| self.ledger.header(&last.id).is_none()) else { return false };
+        match chain.reason {
+            Refusal::LowWork { .. } => last.work < least_work(&self.ledger),
+            Refusal::FromTheFuture { due, .. } => due.is_some(),
+            Refusal::Rival { .. } => true,
+        }
+    }
+}
