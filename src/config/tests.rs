@@ -123,6 +123,15 @@ fn described_limits_are_those_of_the_values() {
 }
 
 #[test]
+fn fan_out_stays_chosen_or_automatic_in_the_printed_file() {
+    for (arguments, is_chosen) in [(&[][..], false), (&["--relay-fan-out", "3"], true)] {
+        let printed = load(arguments, &[]).unwrap().print();
+        let config = load_file(&printed, &[], &[]).unwrap().protocol();
+        assert_eq!((config.relay.fan_out, config.has_explicit_fan_out), (3, is_chosen), "{printed}");
+    }
+}
+
+#[test]
 fn relay_has_a_table_in_the_file() {
     let file = "port = 1\n[relay]\nfan_out = 5\ntransactions = \"push\"\ndelay = \"50ms\"\n";
     let config = load_file(file, &["--relay-mesh", "4"], &[]).unwrap().protocol();

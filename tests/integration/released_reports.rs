@@ -212,6 +212,19 @@ fn study_of_a_protocol_with_drawn_values_is_recognized() {
 }
 
 #[test]
+fn study_with_a_fan_out_of_three_opens_although_its_release_left_that_out_of_the_hash() {
+    let study = "sweep figures.toml --vary links.latency=10ms --seeds 1 --out runs.csv";
+    let directory = run_in_copy(study);
+    let path = directory.path().join("runs.csv");
+    let released = fs::read_to_string(&path).unwrap().replace(&format!(",{},", env!("CARGO_PKG_VERSION")), ",0.1.6,");
+    fs::write(&path, released).unwrap();
+
+    let (code, _, errors) = crate::common::background::run_in(directory.path(), &format!("{study} --set relay.fan_out=3"));
+    assert_eq!(code, Some(0), "{errors}");
+    assert!(errors.contains("already, as results of version 0.1.6"), "{errors}");
+}
+
+#[test]
 fn incomplete_study_of_an_earlier_version_names_the_command_that_completes_it() {
     let study = "sweep figures.toml --set 'title=A B' --vary relay.fan_out=1,3 --out 'my runs.csv' --seeds";
     let directory = run_in_copy(&format!("{study} 1"));

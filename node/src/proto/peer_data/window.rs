@@ -91,6 +91,7 @@ impl Window {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::proto::Time;
 
     const TRIP: Duration = Duration::from_millis(200);
 
@@ -123,6 +124,24 @@ mod tests {
         let mut window = window();
         assert_eq!(settle(&mut window, 200, TRIP), 100);
         assert_eq!(settle(&mut window, 200, TRIP * 5), 420);
+    }
+
+    #[test]
+    fn bytes_exceed_the_usual_limit_only_as_far_as_a_long_line_needs() {
+        const BODY: usize = 1_000_000;
+        let cases = [
+            (Capabilities::QUEUED_BLOCKS, 1_000_000, REQUESTED_BYTES),
+            (Capabilities::QUEUED_BLOCKS, 10_000_000, 5_000_000 + BODY),
+            (Capabilities::QUEUED_BLOCKS, 100_000_000, LONG_LINE_BYTES),
+            (Capabilities::PEER, 100_000_000, REQUESTED_BYTES),
+        ];
+        for (peer, rate, expected) in cases {
+            let mut window = Window::new(&config::Sync::default(), peer);
+            settle(&mut window, 1_000, TRIP);
+            let mut throughput = Throughput::default();
+            throughput.add(rate, Time(0), Time::from_millis(1_000));
+            assert_eq!(window.bytes(&throughput, BODY), expected);
+        }
     }
 
     #[test]

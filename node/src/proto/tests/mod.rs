@@ -15,6 +15,7 @@ use std::time::Duration;
 mod answers;
 mod backlog;
 mod batches;
+mod block_relay;
 mod catch_up;
 mod claims;
 mod clocks;
@@ -36,6 +37,7 @@ mod payments;
 mod pings;
 mod published;
 mod query_connections;
+mod refused_chains;
 mod repair_budget;
 mod repairs;
 mod slots;
@@ -393,20 +395,6 @@ fn invalid_transactions_lead_to_a_ban_and_duplicates_do_not() {
     test.receive(1, Message::Transactions { transactions: (10..15).map(forged).collect() });
     assert!(test.is_banned(1));
     assert_eq!(test.node.mempool.len(), 1);
-}
-
-#[test]
-fn new_block_goes_in_full_to_three_peers_and_as_header_to_others() {
-    let mut test = TestNode::new(Config::default());
-    (1..=6).for_each(|n| test.complete_handshake(n));
-    test.sent.clear();
-    let blocks = chain_of(&test, 1);
-    test.receive(1, Message::NewBlock { block: Arc::clone(&blocks[0]) });
-    assert!(test.take_sent(1).is_empty(), "not announced to its sender");
-    let (whole, header): (Vec<_>, Vec<_>) =
-        test.sent.iter().partition(|(_, message)| matches!(**message, Message::NewBlock { .. }));
-    assert_eq!((whole.len(), header.len()), (3, 2));
-    assert!(header.iter().all(|(_, message)| matches!(**message, Message::Headers { answer: false, .. })));
 }
 
 #[test]

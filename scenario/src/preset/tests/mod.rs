@@ -489,6 +489,19 @@ fn examples_in_documentation_are_valid() {
 }
 
 #[test]
+fn fan_out_stays_chosen_or_automatic_when_a_preset_is_saved() {
+    for (changes, is_chosen) in [(vec![], false), (vec!["relay.fan_out = 3".to_owned()], true)] {
+        let text = Preset::find_with("mesh-16", &changes).unwrap().to_toml();
+        let mut config = rumormill_node::proto::Config::default();
+        Preset::parse("saved", &text).unwrap().tuning().apply(&mut config);
+        assert_eq!((config.relay.fan_out, config.has_explicit_fan_out), (3, is_chosen), "{text}");
+    }
+
+    let reserved = format!("relay.fan_out = {}", Relay::AUTOMATIC_FAN_OUT);
+    assert!(Preset::find_with("mesh-16", &[reserved]).is_err());
+}
+
+#[test]
 fn values_can_be_changed_for_one_run() {
     let changes = ["relay.fan_out = 5", "links.latency = \"70ms\"", "duration = \"9m\""].map(str::to_owned);
     let (before, changed) = (Preset::find("mesh-16").unwrap(), Preset::find_with("mesh-16", &changes).unwrap());

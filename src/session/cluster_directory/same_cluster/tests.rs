@@ -67,6 +67,14 @@ fn command_resumes_its_cluster_after_the_built_in_preset_has_been_tuned() {
 }
 
 #[test]
+fn fan_out_of_three_resumes_a_cluster_whose_release_has_left_it_out() {
+    let stored = preset_of("ring-8", &command(&[])).unwrap();
+    let description = describe(&stored, None);
+    assert_eq!(resume(&description, "ring-8", &command(&["relay.fan_out = 3"])), Ok(()));
+    assert!(resume(&description, "ring-8", &command(&["relay.fan_out = 4"])).is_err());
+}
+
+#[test]
 fn different_preset_or_argument_is_refused() {
     let first = command(&["nodes.count = 4", "relay.fan_out = 1"]);
     let stored = preset_of("ring-8", &first).unwrap();

@@ -4,17 +4,20 @@
 //! of the nodes works again. All others stay broken, so that no lucky restart repairs anything. The core then has to keep the
 //! `promises` within [`Trial::healing_time`]. In some trials, nodes prune their blocks, or their `disk` fails to read them.
 //! Some end with a `flood` of published messages. In the trials of `load`, the lines are full and the traffic doesn't stop.
+//! A third have large blocks on shared uplinks, and `forks` has the extremes. A penalty that no fault explains fails a trial.
 //!
 //! To repeat one seed: `SEEDS=7..8 cargo test --test integration by_hand_many_networks_heal -- --ignored --nocapture`
 
 mod disk;
 mod flood;
+mod forks;
 mod load;
 mod promises;
 mod run;
 mod trial;
 
 use std::ops::Range;
+use std::time::Duration;
 use trial::Trial;
 
 fn check_seeds(seeds: impl IntoIterator<Item = u64>) {
@@ -73,6 +76,27 @@ fn every_load_is_carried_again_in_a_mesh() {
 #[ignore = "slow: .ci/run runs it"]
 fn every_load_is_carried_again_in_a_sparse_network() {
     check_loads(load::Trial::all(load::SPARSE));
+}
+
+#[test]
+#[ignore = "slow: .ci/run runs it"]
+fn nodes_leave_a_long_light_fork_without_a_penalty() {
+    for seed in 1..=2 {
+        forks::check_light_fork(seed);
+    }
+}
+
+#[test]
+fn crowd_catches_up_with_the_large_blocks_of_one_miner() {
+    forks::check_crowd(1, Duration::from_secs(40));
+}
+
+#[test]
+#[ignore = "slow: .ci/run runs it"]
+fn crowd_catches_up_after_a_split_of_any_length() {
+    for (seed, seconds) in (1..).zip([20, 60, 120, 240, 240, 400, 400]) {
+        forks::check_crowd(seed, Duration::from_secs(seconds));
+    }
 }
 
 #[test]

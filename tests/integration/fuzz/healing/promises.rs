@@ -6,6 +6,7 @@ use rumormill_node::chain::Transfer;
 use rumormill_node::proto::State;
 use rumormill_node::store::Store;
 use std::collections::BTreeSet;
+use std::time::Duration;
 
 #[derive(Debug, thiserror::Error)]
 pub(super) enum Broken {
@@ -19,6 +20,8 @@ pub(super) enum Broken {
     Store { node: u32, height: u64 },
     #[error("n{node} has banned or dropped an honest peer: {reason}")]
     Ban { node: u32, reason: String },
+    #[error("at {at:?}, n{node} has penalized n{peer}, although neither they nor their link had a fault: {reason}")]
+    Penalty { at: Duration, node: u32, peer: u32, reason: String },
     #[error("n{node} exceeds a limit: {limit}")]
     Limit { node: u32, limit: String },
     #[error("{missing} deliveries of published messages are missing")]

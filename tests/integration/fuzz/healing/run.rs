@@ -83,6 +83,7 @@ impl<'a> Run<'a> {
                 event.event,
                 Event::Banned { .. }
                     | Event::Disconnected { .. }
+                    | Event::Reputation { delta: ..0, .. }
                     | Event::Reorg { .. }
                     | Event::Payment { status: PaymentStatus::Dropped, .. }
             )
@@ -208,6 +209,13 @@ impl<'a> Run<'a> {
             Event::Banned { reason, .. } => Err(Broken::Ban { node, reason: reason.to_string() }),
             Event::Disconnected { reason: reason @ DisconnectReason::LowReputation(_), .. } => {
                 Err(Broken::Ban { node, reason: reason.to_string() })
+            }
+            Event::Reputation { peer, reason, delta: ..0, .. } => {
+                let peer = self.ids.iter().position(|id| *id == peer).unwrap() as u32;
+                if self.trial.has_fault_between([node, peer], self.now) {
+                    return Ok(());
+                }
+                Err(Broken::Penalty { at: self.now, node, peer, reason: reason.to_string() })
             }
             Event::Reorg { depth, .. } => {
                 self.last_reorg = at;

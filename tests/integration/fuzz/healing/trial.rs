@@ -30,6 +30,14 @@ const KEPT_BLOCKS: u64 = 100;
 /// Public timing needs longer faults to have any effect, so everything happens this many times slower.
 const PUBLIC_PACE: u32 = 5;
 
+/// Enough for peers to take turns, and little enough for the slowest links.
+const LARGE_BLOCK_BYTES: u64 = 40_000;
+/// 2 Mbit/s.
+const SHARED_UPLINK: u64 = 250_000;
+
+/// For how long after a fault a request that it has held up can still time out.
+const LATE_BLAME: Duration = Duration::from_secs(90);
+
 /// More would take too long to sign.
 const MOST_PAYMENTS: f64 = 3_000.0;
 
@@ -125,6 +133,12 @@ impl Trial {
         preset.chain.max_transactions = pick(rng, &[100, 10_000]);
         preset.traffic.transactions_per_second =
             MOST_PAYMENTS * pick(rng, &[0.0, 0.1, 0.3, 1.0]) / scenario.duration.as_secs_f64();
+        // A flood needs unlimited uplinks.
+        let ends_with_flood = seed.is_multiple_of(10);
+        if seed % 3 == 1 && !ends_with_flood {
+            preset.chain.padding = Some(LARGE_BLOCK_BYTES);
+            preset.relay.bandwidth = Some(SHARED_UPLINK);
+        }
         if seeks_peers {
             preset.nodes.settings.peer_exchange = Some(true);
             preset.nodes.settings.kademlia = Some(rng.random());
@@ -139,7 +153,7 @@ impl Trial {
             quirks: (0..nodes).map(|_| Quirks::draw(rng)).collect(),
             pauses_mining: rng.random(),
             has_pruning: seed % 4 == 2,
-            ends_with_flood: seed.is_multiple_of(10),
+            ends_with_flood,
         };
         if rng.random_ratio(1, 4) {
             trial.use_public_timing();
@@ -163,6 +177,19 @@ impl Trial {
     pub(super) fn failing_reads(&self) -> Range<Duration> {
         let pace = if self.profile == NetworkProfile::Public { PUBLIC_PACE } else { 1 };
         self.duration - (AFTERMATH + 10 * SECOND) * pace..self.duration
+    }
+
+    /// Whether a fault of two nodes, or of the link between them, is in force or has just ended.
+    pub(super) fn has_fault_between(&self, pair: [u32; 2], now: Duration) -> bool {
+        let is_recent = |start, end: Duration| (start..end.saturating_add(LATE_BLAME)).contains(&now);
+        let is_in_timeline = self.preset.timeline.iter().any(|entry| {
+            let end = entry.fault.duration.map_or(Duration::MAX, |duration| entry.at + duration);
+            is_recent(entry.at, end) && affects(&entry.fault.kind, pair)
+        });
+
+        let reads = self.failing_reads();
+        let has_failed_reads = pair.iter().any(|node| self.quirks[*node as usize].has_failing_reads);
+        is_in_timeline || has_failed_reads && is_recent(reads.start, reads.end)
     }
 
     fn use_public_timing(&mut self) {
@@ -196,6 +223,14 @@ impl fmt::Display for Trial {
             writeln!(f, "# n{node}: {quirks:?}")?;
         }
         f.write_str(&self.preset.to_toml())
+    }
+}
+
+fn affects(fault: &Fault, [a, b]: [u32; 2]) -> bool {
+    match fault {
+        Fault::Partition { groups } => groups.iter().any(|group| group.contains(a) != group.contains(b)),
+        Fault::Link { from, to, .. } => from.contains(a) && to.contains(b) || from.contains(b) && to.contains(a),
+        other => other.clone().selections_mut().iter().any(|nodes| nodes.contains(a) || nodes.contains(b)),
     }
 }
 
