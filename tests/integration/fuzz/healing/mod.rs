@@ -4,7 +4,7 @@
 //! of the nodes works again. All others stay broken, so that no lucky restart repairs anything. The core then has to keep the
 //! `promises` within [`Trial::healing_time`]. In some trials, nodes prune their blocks, or their `disk` fails to read them.
 //! Some end with a `flood` of published messages. In the trials of `load`, the lines are full and the traffic doesn't stop.
-//! A third have large blocks on shared uplinks, and `forks` has the extremes. A penalty that no fault explains fails a trial.
+//! Some have large blocks on shared uplinks, and `forks` has the extremes. A penalty that no fault explains fails a trial.
 //!
 //! To repeat one seed: `SEEDS=7..8 cargo test --test integration by_hand_many_networks_heal -- --ignored --nocapture`
 

@@ -30,7 +30,10 @@ const KEPT_BLOCKS: u64 = 100;
 /// Public timing needs longer faults to have any effect, so everything happens this many times slower.
 const PUBLIC_PACE: u32 = 5;
 
-/// Enough for peers to take turns, and little enough for the slowest links.
+/// That of the worst links, which also lose 3% of their packets.
+const WORST_LATENCY: Duration = Duration::from_millis(250);
+
+/// Enough for peers to take turns.
 const LARGE_BLOCK_BYTES: u64 = 40_000;
 /// 2 Mbit/s.
 const SHARED_UPLINK: u64 = 250_000;
@@ -133,9 +136,9 @@ impl Trial {
         preset.chain.max_transactions = pick(rng, &[100, 10_000]);
         preset.traffic.transactions_per_second =
             MOST_PAYMENTS * pick(rng, &[0.0, 0.1, 0.3, 1.0]) / scenario.duration.as_secs_f64();
-        // A flood needs unlimited uplinks.
+        // A flood needs unlimited uplinks, and on the worst links, large blocks would spread more slowly than they're mined.
         let ends_with_flood = seed.is_multiple_of(10);
-        if seed % 3 == 1 && !ends_with_flood {
+        if seed % 3 == 1 && !ends_with_flood && scenario.links.latency < WORST_LATENCY {
             preset.chain.padding = Some(LARGE_BLOCK_BYTES);
             preset.relay.bandwidth = Some(SHARED_UPLINK);
         }
