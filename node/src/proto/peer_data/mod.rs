@@ -271,9 +271,13 @@ impl PeerSync {
     pub(crate) fn on_hello(&mut self, hello: &Hello, config: &config::Sync) {
         (self.height, self.work, self.best_known) = (hello.height, hello.work, Some(hello.tip));
         self.work_at_handshake = hello.work;
-        self.body_window = Window::new(config, hello.capabilities);
+        self.open_window(hello, config);
         self.note_block(hello.tip);
         self.claimed_tip = Some(hello.tip);
+    }
+
+    pub(crate) fn open_window(&mut self, hello: &Hello, config: &config::Sync) {
+        self.body_window = Window::new(config, hello.capabilities);
     }
 
     /// The peer has a block at this height. Returns whether its chain is higher than known before.

@@ -211,7 +211,10 @@ impl State {
         let capabilities = if is_visitor { realm::with_visitor(hello.capabilities) } else { hello.capabilities };
         peer.capabilities = capabilities;
         peer.ping.note_clock(cx, hello.time);
-        if !cx.config.ignored.contains(&peer.id) {
+        if cx.config.ignored.contains(&peer.id) {
+            // Its claims don't count, but the node may download from it later.
+            peer.sync.open_window(hello, &cx.config.sync);
+        } else {
             self.sync.on_hello(cx, &mut peer.sync, hello);
         }
         if peer.direction == Direction::Inbound && hello.port != 0 {

@@ -71,3 +71,17 @@ fn offline_node_has_no_neighbors_and_dials_as_soon_as_it_returns() {
     set_offline(&mut test, false);
     assert_eq!(test.dialed, [given]);
 }
+
+#[test]
+fn peer_that_was_ignored_when_it_connected_is_later_asked_for_many_blocks_at_once() {
+    let mut test = TestNode::new(Config { ignored: [peer_keys(1).node_id()].into(), ..Config::default() });
+    test.complete_handshake(1);
+    test.handle(Input::Command(Command::Ignore([].into())));
+
+    let blocks = chain_of(&test, 10);
+    test.receive(1, headers(&blocks, false));
+    test.take_sent(1);
+    test.receive(1, Message::Block { block: Arc::clone(&blocks[0]) });
+    let requests = test.take_sent(1).iter().filter(|message| matches!(***message, Message::GetBlock { .. })).count();
+    assert_eq!(requests, 9);
+}
