@@ -206,7 +206,8 @@ impl Synchronizer {
         if cx.now < due {
             return cx.timers.set(due, Timer::Body(id, connection));
         }
-        let waited = cx.now.since(if due == latest { request.due_since } else { silent_since });
+        let waiting_since = if due == latest { request.due_since } else { silent_since };
+        let waited = cx.now.since(waiting_since);
         let height = self.ledger.header(&id).map_or(0, |header| header.height);
         let branch = self.ledger.branches().find(|branch| branch.shared_height(&id).is_some());
         let holds = |branch, peer| held_height(&self.ledger, branch, self.distrust, cx.now)(peer) >= height;
@@ -219,7 +220,7 @@ impl Synchronizer {
         let longest = if is_slow { LONGEST_ANSWER_TIMEOUT } else { ANSWER_TIMEOUT };
         if !has_other_source && waited < longest {
             request.timeout = (timeout * 2).min(longest);
-            return cx.timers.set(silent_since + request.timeout, Timer::Body(id, connection));
+            return cx.timers.set(waiting_since + request.timeout, Timer::Body(id, connection));
         }
         // Peers drop blocks that wait for too long on a slow line.
         let is_at_fault = request.is_binding && !peer.has_sent_long(at);

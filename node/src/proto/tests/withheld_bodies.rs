@@ -175,3 +175,22 @@ fn headers_from_peers_stay_within_limits_and_are_released() {
     assert_eq!(test.node.sync.ledger.unvalidated_headers(), 0);
     assert!(-released.bytes_current > held.bytes_current / 2, "{} of {} bytes", -released.bytes_current, held.bytes_current);
 }
+
+/// The second request is judged from the end of the first, which is later than the peer's last answer.
+#[test]
+fn requests_that_queue_at_a_silent_peer_are_given_up_one_after_another() {
+    let timing = Timing { pong: 3_600 * SECOND, ..Timing::PUBLIC };
+    let mut test = TestNode::new(Config { timing, ..Config::default() });
+    test.complete_handshake(1);
+    let blocks = chain_of(&test, 3);
+    test.receive(1, headers(&blocks[..2], false));
+    test.wait(SECOND);
+    test.receive(1, Message::Block { block: Arc::clone(&blocks[0]) });
+    test.wait(30 * SECOND);
+    test.receive(1, headers(&blocks[2..], false));
+    test.take_sent(1);
+
+    test.wait(3 * limits::LONGEST_ANSWER_TIMEOUT);
+    let last = Message::GetBlock { id: blocks[2].id() };
+    assert!(test.take_sent(1).iter().any(|message| **message == last), "it's requested again");
+}

@@ -59,7 +59,7 @@ impl Promises {
         Self { core, has_pruning: trial.has_pruning, work, height, acknowledged, pooled }
     }
 
-    /// A mempool drops what a reorg makes unaffordable. Only a user's payment comes back if its payer gets coins again.
+    /// A mempool drops what a new tip makes unaffordable, which after a reorg can be a later block. Only a user's payment comes back if its payer gets coins again.
     pub(super) fn excuse(&mut self, dropped: &[Transfer]) {
         self.pooled.retain(|(_, transfer)| !dropped.contains(transfer));
     }

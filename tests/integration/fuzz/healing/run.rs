@@ -63,8 +63,8 @@ struct Run<'a> {
     mined_in: BTreeMap<TxId, BlockId>,
     /// Acknowledged payments whose node has pruned their block.
     pruned: Vec<Transfer>,
-    last_reorg: Time,
-    dropped_by_reorgs: Vec<Transfer>,
+    last_new_tip: Time,
+    dropped_by_blocks: Vec<Transfer>,
     reads_fail: Arc<AtomicBool>,
 }
 
@@ -85,6 +85,7 @@ impl<'a> Run<'a> {
                     | Event::Disconnected { .. }
                     | Event::Reputation { delta: ..0, .. }
                     | Event::Reorg { .. }
+                    | Event::TipChanged { .. }
                     | Event::Payment { status: PaymentStatus::Dropped, .. }
             )
         }));
@@ -110,8 +111,8 @@ impl<'a> Run<'a> {
             acknowledged: BTreeMap::new(),
             mined_in: BTreeMap::new(),
             pruned: Vec::new(),
-            last_reorg: Time::default(),
-            dropped_by_reorgs: Vec::new(),
+            last_new_tip: Time::default(),
+            dropped_by_blocks: Vec::new(),
             reads_fail,
         }
     }
@@ -161,7 +162,7 @@ impl<'a> Run<'a> {
     fn wait_for(&mut self, promises: &mut Promises, check: fn(&Promises, &Player) -> Result<(), Broken>) -> Result<(), Broken> {
         loop {
             self.advance()?;
-            promises.excuse(&self.dropped_by_reorgs);
+            promises.excuse(&self.dropped_by_blocks);
             promises.excuse_pruned(&self.pruned);
             let result = check(promises, &self.player);
 
@@ -217,15 +218,18 @@ impl<'a> Run<'a> {
                 }
                 Err(Broken::Penalty { at: self.now, node, peer, reason: reason.to_string() })
             }
+            Event::TipChanged { .. } => {
+                self.last_new_tip = at;
+                Ok(())
+            }
             Event::Reorg { depth, .. } => {
-                self.last_reorg = at;
                 if depth > BODIES_AT_START {
                     self.on_deep_reorg(node);
                 }
                 Ok(())
             }
-            Event::Payment { transfer, .. } if at == self.last_reorg => {
-                self.dropped_by_reorgs.push(transfer);
+            Event::Payment { transfer, .. } if at == self.last_new_tip => {
+                self.dropped_by_blocks.push(transfer);
                 Ok(())
             }
             _ => Ok(()),
