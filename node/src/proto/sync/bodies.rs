@@ -33,7 +33,7 @@ enum BodyCase {
     Sought,
     /// It is on a branch without the final block.
     Rival,
-    /// An answer with an unknown header, which was never requested.
+    /// An answer with an unknown header, which the node isn't waiting for.
     Unrequested,
     /// Its header is unknown, and its branch has too little work to be stored.
     LowWork,
@@ -59,6 +59,7 @@ impl Synchronizer {
         }
 
         let size = block.size() + cx.block_padding;
+        let is_overdue = peers.get(&connection).is_some_and(|peer| peer.sync.overdue_blocks.contains(&id));
         let delivery = if self.end_request(cx, peers, &id, connection, size) {
             Delivery::Expected
         } else if answer {
@@ -89,6 +90,8 @@ impl Synchronizer {
             }
             BodyCase::Sought | BodyCase::LowWork => self.schedule(cx, peers),
             BodyCase::Rival => self.on_rival(cx, peers, connection, slice::from_ref(&block.header)),
+            // The node did ask for it, and has dropped its header since, because its branch has lost.
+            BodyCase::Unrequested if is_overdue => {}
             BodyCase::Unrequested => peers.penalize(cx, connection, Misbehavior::LateAnswer),
             BodyCase::Forged => {
                 self.note_refusal(id, connection, cx.now);

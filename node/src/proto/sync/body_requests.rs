@@ -5,6 +5,7 @@
 use super::Synchronizer;
 use super::body_sources::held_height;
 use crate::chain::BlockId;
+use crate::chain::limits::SNAPSHOT_INTERVAL;
 use crate::proto::context::Context;
 use crate::proto::limits::{
     ANSWER_TIMEOUT, BODIES_PER_PEER, BODY_WINDOW, COMPACT_BLOCK_DISTANCE, KNOWN_BLOCKS_PER_PEER, LATE_FACTOR,
@@ -162,8 +163,10 @@ impl Synchronizer {
 
         let announced = peer.sync.knows_block(&id);
         let is_tip = peer.sync.best_known == Some(id) || self.ledger.header(&id).is_none();
+        // A peer that has just jumped to a snapshot lacks the body of its tip.
+        let may_be_snapshot = self.ledger.header(&id).is_some_and(|header| header.height.is_multiple_of(SNAPSHOT_INTERVAL));
         // The node asks again every few seconds, so a disk that fails for a while would otherwise cost the peer its connection.
-        let is_broken_promise = announced && is_tip && peer.sync.denied_tip.replace(id) != Some(id);
+        let is_broken_promise = announced && is_tip && !may_be_snapshot && peer.sync.denied_tip.replace(id) != Some(id);
         self.end_request(cx, peers, &id, connection, 0);
         // A search asks every peer again and again, which must not slow down their other blocks.
         if (announced || !self.search.includes(&id))

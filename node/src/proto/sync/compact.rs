@@ -22,7 +22,7 @@ use std::sync::Arc;
 enum CompactCase {
     /// The node waits for this block from its sender.
     Expected,
-    /// An answer with an unknown header, which was never requested.
+    /// An answer with an unknown header, which the node isn't waiting for.
     Unrequested,
     /// The node has the body, or has requested it from another peer. Only the header counts.
     Duplicate,
@@ -44,8 +44,10 @@ impl Synchronizer {
         let Message::CompactBlock { answer, header, key, ids } = message else { return };
         let id = header.id();
         let is_repeated = self.ledger.header(&id).is_some() && !is_expected(peers, connection, &id);
+        let was_overdue = *answer && peers.get_mut(&connection).is_some_and(|peer| peer.sync.overdue_blocks.remove(&id));
         match self.judge_compact(peers, connection, &id, *answer) {
             CompactCase::Expected => {}
+            CompactCase::Unrequested if was_overdue => return,
             CompactCase::Unrequested => return peers.penalize(cx, connection, Misbehavior::LateAnswer),
             CompactCase::Duplicate => {
                 cx.report_dropped(Hash256(id.0), connection, DropReason::Duplicate);
@@ -256,6 +258,24 @@ mod tests {
         receiver.receive(&compact_block(&receiver.block, 7, true));
         assert!(!receiver.validates());
         assert!(receiver.fixture.reputation(&peer_keys(1).node_id()) < 0);
+    }
+
+    #[test]
+    fn overdue_block_may_arrive_once_in_either_form_although_its_header_is_gone() {
+        for is_compact in [true, false] {
+            let mut receiver = Receiver::new(100);
+            let block = Arc::clone(&receiver.block);
+            receiver.fixture.peers.get_mut(&receiver.sender).unwrap().sync.overdue_blocks.insert(block.id());
+
+            for is_penalized in [false, true] {
+                if is_compact {
+                    receiver.receive(&compact_block(&block, 7, true));
+                } else {
+                    receiver.sync.on_block(&mut receiver.fixture.cx, &mut receiver.fixture.peers, receiver.sender, &block, true);
+                }
+                assert_eq!(receiver.fixture.reputation(&peer_keys(1).node_id()) < 0, is_penalized);
+            }
+        }
     }
 
     #[test]

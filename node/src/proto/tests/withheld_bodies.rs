@@ -194,3 +194,19 @@ fn requests_that_queue_at_a_silent_peer_are_given_up_one_after_another() {
     let last = Message::GetBlock { id: blocks[2].id() };
     assert!(test.take_sent(1).iter().any(|message| **message == last), "it's requested again");
 }
+
+#[test]
+fn peer_may_lack_the_body_of_its_tip_only_at_the_height_of_a_snapshot() {
+    for (height, expected) in [(127, -100), (128, 0)] {
+        let mut test = TestNode::new(Config::default());
+        let blocks = chain_of(&test, height);
+        for block in &blocks[..height - 1] {
+            test.handle(Input::Submitted(Arc::clone(block)));
+        }
+
+        test.complete_handshake(1);
+        test.receive(1, headers(&blocks[height - 1..], false));
+        test.receive(1, Message::NotFound { ids: vec![Hash256(blocks[height - 1].id().0)] });
+        assert_eq!(test.reputation(1), expected);
+    }
+}
