@@ -340,6 +340,8 @@ const _: () = assert!(EAGER_BLOCK_BYTES < crate::wire::limits::MAX_UNREQUESTED_B
 pub const COMPACT_BLOCK_BYTES: usize = 8 * 1024;
 /// All peers get a new block, whole or compact, if that takes at most this many bytes. It fits into one packet, as its header would.
 pub(super) const TINY_BLOCK_BYTES: usize = 1_200;
+/// On a slow uplink, it must also leave within this time, or be at most twice as large as its header. Payments wait for all copies.
+pub(super) const TINY_BLOCK_TIME: Duration = Duration::from_millis(10);
 /// Blocks at most this far from both the tip and the best header are requested in the compact form.
 pub const COMPACT_BLOCK_DISTANCE: u64 = 3;
 /// If this many bytes wait for a peer, it gets only the headers of new blocks. Unrequested blocks would delay the answers that it

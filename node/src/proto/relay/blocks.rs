@@ -19,7 +19,7 @@
 use super::Relay;
 use crate::chain::{Block, BlockId, Hash256, Header, Ledger, Mempool, Seal, Transaction};
 use crate::proto::context::Context;
-use crate::proto::limits::{COMPACT_BLOCK_BYTES, EAGER_BLOCK_BYTES, TINY_BLOCK_BYTES};
+use crate::proto::limits::{COMPACT_BLOCK_BYTES, EAGER_BLOCK_BYTES, TINY_BLOCK_BYTES, TINY_BLOCK_TIME};
 use crate::proto::peers::{Peer, Peers};
 use crate::proto::{ConnectionId, Event, Time};
 use crate::small_map::SmallMap;
@@ -49,11 +49,12 @@ impl Form {
             return Self::Whole;
         }
 
+        let tiny = cx.config.uplink_bytes(TINY_BLOCK_TIME).clamp(2 * Header::SIZE, TINY_BLOCK_BYTES);
         if peer.is_catching_up() || !cx.config.is_fan_out_automatic() {
             Self::Header
-        } else if size <= TINY_BLOCK_BYTES {
+        } else if size <= tiny {
             Self::Whole
-        } else if both_use_compact && cx.block_padding == 0 && compact_size(block) <= TINY_BLOCK_BYTES {
+        } else if both_use_compact && cx.block_padding == 0 && compact_size(block) <= tiny {
             Self::Compact
         } else {
             Self::Header

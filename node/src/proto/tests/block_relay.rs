@@ -114,6 +114,19 @@ fn every_peer_gets_a_block_whose_message_is_tiny() {
 }
 
 #[test]
+fn fewer_blocks_are_tiny_on_a_slow_uplink() {
+    let cases = [(1_000, 2 * Header::SIZE), (50_000, 500), (200_000, TINY_BLOCK_BYTES)];
+    for (rate, tiny) in cases {
+        for (bytes, expected) in [(tiny, [6, 0, 0]), (tiny + 1, [3, 0, 3])] {
+            let bandwidth = Bandwidth { total: Some(rate), peer: None };
+            let mut source = Source::with_blocks_of(bytes, Config { bandwidth, ..Config::default() });
+            source.mine(0);
+            assert_eq!(source.forms(), expected, "{bytes} bytes at {rate} B/s");
+        }
+    }
+}
+
+#[test]
 fn block_is_not_sent_back() {
     let mut source = Source::new(Config::default(), Capabilities::RELAY);
     let block = source.chain.mine(Vec::new(), 2);
