@@ -17,9 +17,9 @@ const CALM_AFTER_CHAOS: &str = "expect = [{ what = 'connected', at_least = 2, fr
 /// These notice a change that alters what the nodes do, or when. If yours is meant to, pin the new hashes in the same commit.
 const TRACE_HASHES: [(&str, &str); 5] = [
     ("hello", "3b972b0a6f014dcaf6b2fd34616ce26ba7bede60e82a179d121a25e3f992edb0"),
-    ("partition-heal", "cb1ac0c5b8c85289e712b1397caaf1f3a2f4dc7b414b8943bf457da1bfce6b69"),
+    ("partition-heal", "a96767e6508582280c628b3f45f9ae72c1b9efcb7c47fccd48cd74ea8f8897ad"),
     ("double-spend", "d19af73404ebeea04c7f93e43ce579f0a956c60cfa91961da61234aa3c44a046"),
-    ("churn", "00a80bf6f5e1af53ede3833962a0a8d4afab23b53620b78e6df469caf1d3820e"),
+    ("churn", "55af5e29baf5a2192900f17508cbdc5fa55feccc0e5276832c23a914ec71eef9"),
     ("chaos", "3fb0bec57da6be5f5ebf55838adb833fc26abae7f2146c32d4b2ed6d29db00d2"),
 ];
 
