@@ -3,6 +3,7 @@
 use super::*;
 use crate::proto::limits::CLOCK_WARNING;
 use crate::proto::{Counters, Obstacle, PeerCondition};
+use std::time::UNIX_EPOCH;
 
 impl TestNode {
     /// Lets the only peer, which has these blocks, answer requests and pings.
@@ -56,4 +57,29 @@ fn chain_from_the_future_is_an_obstacle_until_its_time_has_come() {
     }
     assert_eq!(test.tip(), blocks[4].id());
     assert_eq!(test.peer_condition().obstacle, None);
+}
+
+#[test]
+fn miner_whose_clock_was_ahead_is_told_when_mining_resumes() {
+    const AHEAD: Duration = Duration::from_secs(3_600);
+
+    let mut test = TestNode::new(Config { mining: Some(Mining { tries_per_second: 1 }), ..Config::default() });
+    test.handle(Input::Command(Command::SkewClock { millis: AHEAD.as_millis() as i64 }));
+    let since_genesis = (test.now + AHEAD).as_millis() - test.spec.genesis_time;
+    let block = Builder::new(Arc::clone(&test.spec)).mine_after(Vec::new(), 1, since_genesis);
+    test.handle(Input::Submitted(block));
+
+    test.events.clear();
+    test.handle(Input::Command(Command::SkewClock { millis: 0 }));
+    let wait = AHEAD - Duration::from_millis(CLOCK_WARNING);
+    // The next block is dated a millisecond later, and the warning rounds up.
+    let date = humantime::format_rfc3339_seconds(UNIX_EPOCH + Duration::from_millis((test.now + wait + SECOND).as_millis()));
+    let names_date = |event: &Event| matches!(event, Event::Warning { text } if text.ends_with(&format!("resumes by {date}")));
+    assert!(test.events.iter().any(names_date), "{:?}", test.events);
+
+    let is_mining = |event: &Event| matches!(event, Event::Mining { .. });
+    test.wait(wait - SECOND);
+    assert!(!test.events.iter().any(is_mining));
+    test.wait(2 * SECOND);
+    assert!(test.events.iter().any(is_mining));
 }
