@@ -233,8 +233,8 @@ impl Default for Discovery {
 pub struct Relay {
     /// Number of peers that get a new block in full. The others get its header, and request the block if they need it.
     ///
-    /// Unless the number is [chosen](Config::has_explicit_fan_out), all peers get a tiny block, and they take turns for a large one if
-    /// [`Bandwidth::total`] is the limit.
+    /// Unless the number is [chosen](Config::has_explicit_fan_out), a tiny block goes to all peers, and a large one goes to one peer
+    /// at a time if [`Bandwidth::total`] is the limit.
     pub fan_out: usize,
     /// Whether transactions are sent in full to all peers. Otherwise, peers that have them already from others ask for only
     /// their ids.

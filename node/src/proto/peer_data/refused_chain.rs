@@ -42,11 +42,11 @@ pub(crate) enum Refusal {
 pub(crate) struct UnstoredBlock {
     pub(crate) id: BlockId,
     pub(crate) height: u64,
-    /// That of the chain up to here.
+    /// The total work of the chain up to this block.
     pub(crate) work: u128,
 }
 
-/// What a chain has proved to anybody who lacks its earlier headers.
+/// How far the seals of a refused chain are verified.
 #[derive(Clone, Copy)]
 pub(crate) struct Proof {
     pub(crate) work: u128,
@@ -58,7 +58,7 @@ pub(crate) struct Proof {
 /// The last blocks of a chain: enough to follow it, one header at a time.
 #[derive(Default)]
 pub(crate) struct ChainEnd {
-    /// The oldest first.
+    /// At most [`LAST_BLOCKS`], in the order of their heights.
     blocks: Vec<UnstoredBlock>,
     /// `None` for a chain of low work, whose first header isn't checked.
     pub(crate) proof: Option<Proof>,
@@ -72,7 +72,7 @@ impl ChainEnd {
         end
     }
 
-    /// The same for a chain whose first header is sound.
+    /// The end of consecutive headers of which the first is sound, so that their work counts as proven.
     pub(crate) fn proven(parent_work: u128, first: &Header, rest: &[Header]) -> Self {
         let work = parent_work.saturating_add(first.difficulty.into());
         let mut end = Self::of(parent_work, std::slice::from_ref(first));

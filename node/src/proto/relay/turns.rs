@@ -71,7 +71,7 @@ pub(crate) struct Turns {
 impl Turns {
     /// Takes the peers that have to wait for a new tip out of `receivers`.
     ///
-    /// Those that are still waiting for an earlier tip keep their places, so that frequent blocks leave none out. If the new tip is
+    /// Peers that are still waiting for an earlier tip keep their places, so that frequent blocks leave none out. If the new tip is
     /// small, they all hear of it at once, and fetch its large parent together. Sizes rarely differ that much.
     pub(super) fn take_receivers(
         &mut self,

@@ -12,7 +12,7 @@ const PEER: u8 = 2;
 /// A node, and an honest peer on another chain.
 struct Pair {
     test: TestNode,
-    /// The peer's chain.
+    /// What the peer announces and serves.
     chain: Builder,
     /// The headers that the peer has sent on request.
     served: usize,

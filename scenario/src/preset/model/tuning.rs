@@ -65,7 +65,7 @@ impl Relay {
     /// The value of [`Relay::fan_out`] if none is given. Like an unlimited bandwidth, it's beyond the numbers that a file may have.
     pub const AUTOMATIC_FAN_OUT: u32 = u32::MAX;
 
-    /// These settings as versions before 0.1.7 stored them. They left out a fan-out of 3, which was the default.
+    /// Drops a fan-out of 3, which versions before 0.1.7 left out of stored presets because it was their default.
     #[doc(hidden)]
     pub fn as_stored_before_0_1_7(self) -> Self {
         if self.fan_out == 3 { Self { fan_out: Self::AUTOMATIC_FAN_OUT, ..self } } else { self }
