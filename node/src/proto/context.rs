@@ -3,7 +3,7 @@
 use super::counters::Metrics;
 use super::dials::{DialPurpose, Dials};
 use super::timers::{Timer, Timers};
-use super::{Config, ConnectionId, Direction, DropReason, Event, Output, Time};
+use super::{Config, ConnectionId, Direction, DropReason, Event, Mining, Output, Time};
 use crate::chain::{BlockId, ChainId, Hash256, Header, KeyPair, NodeId};
 use crate::small_map::SmallMap;
 use rand::rngs::ChaCha8Rng;
@@ -30,6 +30,8 @@ pub(super) struct Context {
     pub(super) stopping: bool,
     /// Set by [`Order::Offline`](super::Order::Offline).
     pub(super) is_offline: bool,
+    /// How fast the node mined before its mining was last changed, if it has ever mined.
+    pub(super) earlier_mining: Option<Mining>,
     pub(super) rng: ChaCha8Rng,
     pub(super) timers: Timers,
     pub(super) dials: Dials,
@@ -68,6 +70,7 @@ impl Context {
             block_padding: 0,
             stopping: false,
             is_offline: false,
+            earlier_mining: None,
             rng: ChaCha8Rng::seed_from_u64(seed),
             timers: Timers::default(),
             dials: Dials::default(),

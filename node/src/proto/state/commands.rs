@@ -18,6 +18,7 @@ impl State {
             Command::Send { to, protocol, kind, data } => self.protocols.send(cx, peers, to, (protocol, kind), data.into()),
             Command::Deliver { request, delivery } => self.protocols.deliver(cx, peers, request, *delivery),
             Command::Mine(mining) => {
+                cx.earlier_mining = cx.config.mining.or(cx.earlier_mining);
                 cx.config.mining = mining;
                 // The miner reports again what does not work.
                 cx.failures.remove(Failure::MINING);

@@ -118,6 +118,12 @@ impl State {
         self.cx.config.mining
     }
 
+    /// How fast the node mines, or mined before it was stopped. For a node that has never mined, it is the default.
+    #[doc(hidden)]
+    pub fn last_mining(&self) -> Mining {
+        self.mining().or(self.cx.earlier_mining).unwrap_or(Mining { tries_per_second: Mining::DEFAULT_TRIES })
+    }
+
     /// The node ids of all peers whose handshake completed, in order.
     pub fn ready_peers(&self) -> Vec<NodeId> {
         let mut ids: Vec<_> = self.peers.ready().map(|(_, peer)| peer.id).collect();
