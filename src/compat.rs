@@ -170,15 +170,13 @@ pub(crate) mod moved_from_compare {
 #[cfg(feature = "rpc")]
 mod commands {
     use rumormill_scenario::class::Aggregator;
-    use rumormill_scenario::state::model::{Refusal, Snapshot, UserCommand, answer_text};
+    use rumormill_scenario::state::model::{HostCommand, Snapshot, UserCommand, answer_text};
 
     impl crate::watch::NodeCommands {
         /// Carries out a command of the dashboard on the node that it is about. Returns a message for the user.
         pub async fn run(&self, command: &UserCommand, aggregator: &Aggregator, snapshot: &Snapshot) -> Option<String> {
-            match self.perform(&command.clone().into(), aggregator, snapshot).await {
-                Err(Refusal::Unsupported(_)) => None,
-                answer => Some(answer_text(&answer)),
-            }
+            let HostCommand::Node(index, request) = command.clone().into() else { return None };
+            Some(answer_text(&self.perform(index, &request, aggregator, snapshot).await))
         }
     }
 }

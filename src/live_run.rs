@@ -4,7 +4,7 @@ use rumormill_node::proto::{EventSink, NodeEvent, Time};
 use rumormill_node::util::lock;
 use rumormill_scenario::measure::{LoadMeter, SpeedMeter};
 use rumormill_scenario::state::diagnosis::Assessment;
-use rumormill_scenario::state::model::{Abilities, HostReport, LogLevel, RunSnapshot, Snapshot};
+use rumormill_scenario::state::model::{Abilities, Host, HostReport, LogLevel, RunSnapshot, Snapshot};
 use rumormill_scenario::state::{EventFold, EventQueue, Incident, Record, RunEvent, RunInfo};
 use rumormill_scenario::{clock_lead, system_time};
 use serde_json::value::RawValue;
@@ -175,6 +175,11 @@ impl LiveRun {
         self.queue.control(at, control);
     }
 
+    /// Says what runs the nodes. Call it before the first snapshot is drawn.
+    pub(crate) fn declare(&self, host: Host) {
+        self.process().fold.state.report(HostReport::Identity(host));
+    }
+
     /// Tells the dashboard something, after all that has happened so far.
     pub(crate) fn report(&self, report: HostReport) {
         if self.drawn.get().is_some() {
@@ -195,15 +200,15 @@ impl LiveRun {
 
     /// Begins to make snapshots for a dashboard, with the title of `run`. The first one already shows the start.
     pub fn draw(&self, run: &RunInfo, controls: Abilities, log_level: LogLevel) -> SnapshotSlot {
-        let first = Arc::clone(&lock(&self.draw_run(run, controls, log_level)).snapshot);
+        self.process().fold.state.base.controls = controls;
+        let first = Arc::clone(&lock(&self.draw_run(run, log_level)).snapshot);
         Arc::clone(self.drawn_elsewhere.get_or_init(|| Arc::new(Mutex::new(first))))
     }
 
     /// The same for our own dashboard.
-    pub(crate) fn draw_run(&self, run: &RunInfo, controls: Abilities, log_level: LogLevel) -> RunSlot {
+    pub(crate) fn draw_run(&self, run: &RunInfo, log_level: LogLevel) -> RunSlot {
         let state = &mut self.process().fold.state;
         state.log_level = log_level;
-        state.base.controls = controls;
         state.base.title.clone_from(&run.title);
         state.base.about.clone_from(&run.about);
         let first = state.run_snapshot(self.clock.now());

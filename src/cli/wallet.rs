@@ -325,7 +325,8 @@ async fn submit_replacement(client: &Client, file: &WalletFile, old: &PaymentInf
 async fn sign_as_payer(client: &Client, file: &WalletFile, transfer: Transfer) -> Result<TxId, CliError> {
     let from = transfer.from;
     if client.node_status().await?.id == from.to_string() {
-        return Ok(client.replace_node_payment(&transfer).await?);
+        let id = client.node_pay(&transfer.to, transfer.amount, transfer.fee, Some(transfer.nonce)).await?;
+        return Ok(TxId(id.0));
     }
     let keys = match ChainSpec::lab_faucet() {
         faucet if faucet.account_id() == from => faucet,

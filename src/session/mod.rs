@@ -47,7 +47,7 @@ use printing::Printing;
 use recording::Recording;
 use rumormill_node::proto::{EventSink, Time};
 use rumormill_node::util::lock;
-use rumormill_scenario::state::model::{Abilities, Answer, HostCommand, HostReport, LogLevel, Snapshot, answer_text};
+use rumormill_scenario::state::model::{Answer, Host, HostCommand, HostReport, LogLevel, Snapshot, answer_text};
 use rumormill_scenario::state::{EventQueue, Format, RunEvent, RunInfo, affects_lines};
 use std::sync::atomic::AtomicBool;
 use std::sync::mpsc::{Receiver, channel};
@@ -61,6 +61,8 @@ const LINES_QUEUE_DIVISOR: usize = 64;
 /// Where everything that happens in a run goes.
 pub(crate) struct Outputs {
     pub clock: RunClock,
+    /// When the run began.
+    pub start: Time,
     /// For the dashboard and the other readers of the state; `None` if there are none.
     pub state: Option<Arc<LiveRun>>,
     /// For printed lines.
@@ -73,6 +75,15 @@ pub(crate) struct Outputs {
 }
 
 impl Outputs {
+    /// Outputs that only keep a state.
+    #[cfg(all(test, feature = "rpc"))]
+    pub(crate) fn with_state(info: RunInfo) -> Self {
+        let clock = RunClock::default();
+        let start = info.start;
+        let state = LiveRun::start(info, clock.clone(), true).ok();
+        Self { clock, start, state, lines: None, line_level: None, brief: None, recording: Mutex::default() }
+    }
+
     /// Sinks for the events of nodes.
     pub(crate) fn sinks(&self) -> Vec<EventSink> {
         let state = self.state.as_ref().map(|state| state.sink());
@@ -176,7 +187,7 @@ impl Session {
         let lines = (plan.format.is_some() && !plan.is_brief).then(|| clock.queue());
         let brief = plan.is_brief.then(|| clock.queue());
         let line_level = (plan.format == Some(Format::Plain)).then(|| plan.display.line_level());
-        let outputs = Outputs { clock, state, lines, line_level, brief, recording: Mutex::new(recording) };
+        let outputs = Outputs { clock, start: info.start, state, lines, line_level, brief, recording: Mutex::new(recording) };
         Ok(Self { info, outputs: Arc::new(outputs), display: None })
     }
 
@@ -184,10 +195,15 @@ impl Session {
     pub(crate) fn show(
         &mut self,
         plan: &SessionPlan<'_>,
-        abilities: Abilities,
+        host: Host,
         on_command: impl Fn(HostCommand) + Send + 'static,
         shutdown: Shutdown,
     ) -> Result<(), CliError> {
+        if let Some(state) = &self.outputs.state {
+            // Problems name keys only if a dashboard has them.
+            state.declare(if plan.has_dashboard() { host } else { host.without_controls() });
+        }
+
         if let Some((format, queue)) = plan.format.zip(self.outputs.lines.clone()) {
             let bar_columns = if format == Format::Plain { rumormill_ui::terminal_columns() } else { None };
             let lines = plan.display.lines(format, &self.info, plan.backpressure).with_bar(bar_columns);
@@ -204,7 +220,7 @@ impl Session {
         } else if let Some(state) = &self.outputs.state {
             let mut options = plan.display.dashboard_options()?;
             options.autoplay = plan.is_unattended;
-            let slot = state.draw_run(&self.info, abilities, plan.display.log_level());
+            let slot = state.draw_run(&self.info, plan.display.log_level());
 
             let (guard, ended) = channel();
             start_dashboard(options, plan.switching, slot, shutdown, guard, on_command).map_err(CliError::thread)?;

@@ -1,36 +1,47 @@
-//! Carries out the dashboard's commands on the node of this process: a single node, or that of a teacher.
+//! The way to the node of this process: a single node, or that of a teacher.
 
-use rumormill_node::chain::SealKind;
+use rumormill_node::chain::{Hash256, SealKind};
 use rumormill_node::net::NodeClient;
 use rumormill_node::proto::Command;
-use rumormill_scenario::NodeCommand;
-use rumormill_scenario::state::model::{Answer, Began, HostCommand, Receipt, Refusal, Sent};
-use rumormill_scenario::values::format::plural;
+use rumormill_scenario::run::{NodeAccess, NodeExecutor};
+use rumormill_scenario::state::model::{Answer, NodeRequest, Refusal, Sent};
 
 /// The index that this node has on its dashboard.
 pub(crate) const INDEX: u32 = 0;
 
 /// `name` is what the answer calls the node.
-pub(crate) async fn perform(command: &HostCommand, node: &NodeClient, name: &str) -> Answer {
-    if let HostCommand::Mine { blocks, .. } = *command {
-        return mine(blocks, node, name).await;
-    }
-
-    let translated = NodeCommand::of(command, |_| None).ok_or(Refusal::NEEDS_CLUSTER)??;
-    let id = node.originate(translated.command.clone()).await;
-    translated.answer(name, id.map_err(|error| error.to_string()))
+pub(crate) async fn execute(request: &NodeRequest, node: &NodeClient, name: &str) -> Answer {
+    NodeExecutor { access: OwnNode(node), index: INDEX, name }.execute(request).await
 }
 
-async fn mine(blocks: u32, node: &NodeClient, name: &str) -> Answer {
-    let chain = node.query(|state| (state.ledger().spec().seal, state.ledger().tip().height)).await;
-    let (seal, above) = chain.map_err(|error| error.to_string())?;
-    if seal != SealKind::Work {
-        return Err(Refusal::NEEDS_PROOF_OF_WORK);
+struct OwnNode<'a>(&'a NodeClient);
+
+impl NodeAccess for OwnNode<'_> {
+    async fn send(&mut self, command: Command) -> Result<Option<Hash256>, String> {
+        self.0.originate(command).await.map_err(|error| error.to_string())
     }
 
-    for _ in 0..blocks {
-        node.command(Command::MineBlock);
+    async fn mine(&mut self, blocks: u32) -> Result<Option<Sent>, String> {
+        let chain = self.0.query(|state| (state.ledger().spec().seal, state.ledger().tip().height)).await;
+        let (seal, above) = chain.map_err(|error| error.to_string())?;
+        if seal != SealKind::Work {
+            return Err(Refusal::NEEDS_PROOF_OF_WORK.to_string());
+        }
+
+        for _ in 0..blocks {
+            self.0.command(Command::MineBlock);
+        }
+        Ok(Some(Sent::NextBlock { node: INDEX, above }))
     }
-    let began = if blocks == 1 { Began::Sent(Sent::NextBlock { node: INDEX, above }) } else { Began::Nothing };
-    Ok(Receipt { text: format!("{name} mines {}", plural(blocks.into(), "block", "blocks")), began })
+
+    async fn switch_mining(&mut self, is_on: bool) -> Result<Option<u64>, String> {
+        let rates = self.0.query(|state| (state.mining(), state.last_mining())).await;
+        let (current, last) = rates.map_err(|error| error.to_string())?;
+        if current.is_some() == is_on {
+            return Ok(None);
+        }
+
+        self.send(Command::Mine(is_on.then_some(last))).await?;
+        Ok(Some(if is_on { last.tries_per_second } else { 0 }))
+    }
 }

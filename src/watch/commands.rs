@@ -1,155 +1,99 @@
-//! Carries out the commands of the dashboard through the RPC servers of the watched nodes.
+//! Carries out the commands of the dashboard on the watched nodes.
 
-use crate::rpc::client::{CallError, Client};
-use rumormill_node::chain::Hash256;
-use rumormill_node::proto::{Mining, rumor};
-use rumormill_node::small_map::SmallMap;
-use rumormill_scenario::NodeCommand;
-use rumormill_scenario::class::{Aggregator, SourceName};
-use rumormill_scenario::state::model::{Answer, Began, HostCommand, Node, Receipt, Refusal, RelayKind, Sent, Snapshot};
-use rumormill_scenario::values::format::plural;
+use super::rpc_node::NodeCommands;
+use crate::lookup::{self, Query};
+use crate::session::Outputs;
+use rumormill_scenario::class::Aggregator;
+use rumormill_scenario::state::RunEvent;
+use rumormill_scenario::state::model::{
+    Answer, Began, Capability, FaultRequest, Host, HostCommand, NodeRequest, NodeState, Receipt, Refusal, RunRequest, Snapshot,
+};
 use std::sync::Arc;
-use tokio::sync::Mutex;
 
-/// Sends commands to the nodes that this dashboard follows.
-#[derive(Clone, Default)]
-pub struct NodeCommands {
-    /// `None`: there is no connection at the moment.
-    clients: Arc<Mutex<SmallMap<String, Option<Arc<Client>>>>>,
-    /// The hashes per second of the nodes whose mining the user has stopped, by index.
-    speeds_before_stop: Arc<Mutex<SmallMap<u32, u64>>>,
+/// What a command for nodes in other processes needs.
+pub(super) struct WatchHost {
+    pub host: Host,
+    pub commands: NodeCommands,
+    pub aggregator: Aggregator,
+    pub outputs: Arc<Outputs>,
 }
 
-impl NodeCommands {
-    pub(super) async fn set(&self, node: &str, client: Option<Arc<Client>>) {
-        self.clients.lock().await.insert(node.to_owned(), client);
+impl WatchHost {
+    /// Returns `None` if the command needs no answer.
+    pub(super) async fn perform(&self, command: &HostCommand) -> Option<Answer> {
+        let snapshot = self.outputs.state.as_ref()?.snapshot();
+        let missing = match command {
+            HostCommand::Playback(request) => return self.host.refuse_pacing(request).map(Err),
+            HostCommand::Node(index, request) => {
+                return Some(self.commands.perform(*index, request, &self.aggregator, &snapshot).await);
+            }
+            HostCommand::Fault(request) => match request {
+                FaultRequest::Inject(_) | FaultRequest::Undo(_) => Capability::Faults,
+                FaultRequest::Misbehave { .. } => Capability::Misbehavior,
+                FaultRequest::DoubleSpend { .. } | FaultRequest::Add { .. } => Capability::ClusterFaults,
+            },
+            HostCommand::Run(request) => match *request {
+                RunRequest::AllMining { is_on } => return Some(self.switch_all_miners(is_on, &snapshot).await),
+                RunRequest::Dismiss(index) => return Some(self.dismiss(index, &snapshot)),
+                RunRequest::ToggleTraffic => Capability::Traffic,
+                RunRequest::Topology(_) => Capability::Topology,
+                RunRequest::HashRate { .. }
+                | RunRequest::SavePreset(_)
+                | RunRequest::SaveChains
+                | RunRequest::RestoreChains(_) => Capability::ClusterFaults,
+            },
+        };
+        Some(Err(self.host.refusal(missing)))
     }
 
-    pub(super) async fn client(&self, node: &str) -> Option<Arc<Client>> {
-        self.clients.lock().await.get(node).cloned().flatten()
-    }
-
-    /// Carries out a command of the dashboard on the node that it is about.
-    pub(crate) async fn perform(&self, command: &HostCommand, aggregator: &Aggregator, snapshot: &Snapshot) -> Answer {
-        if let HostCommand::Mining { node, is_on, .. } = *command {
-            return self.set_mining(node, is_on, aggregator, snapshot).await;
-        }
-
-        let node = target(command).ok_or(Refusal::NEEDS_CLUSTER)?;
-        let shown = snapshot.networks().find_map(|network| network.node(node));
-        let client = self.client_of(node, shown, aggregator).await?;
-        let name = shown.map_or("", |node| &node.name);
-        let id = send(&client, command).await.map_err(|error| format!("{name}: {error}"))?;
-
-        if let HostCommand::Mine { blocks, .. } = *command {
-            let began = id.map_or(Began::Nothing, |id| Began::Sent(Sent::Known { kind: RelayKind::Block, id }));
-            return Ok(Receipt { text: format!("{name} has mined {}", plural(blocks.into(), "block", "blocks")), began });
-        }
-        match NodeCommand::of(command, |_| None) {
-            Some(Ok(translated)) => translated.answer(name, Ok(id)),
-            // Only the node can resolve the name of a host.
-            _ => Ok(Receipt::plain(format!("{name}: done"))),
-        }
-    }
-
-    /// Stops or starts the mining of a node, or else of all that run.
-    async fn set_mining(&self, only: Option<u32>, is_on: bool, aggregator: &Aggregator, snapshot: &Snapshot) -> Answer {
-        let mut changed = Vec::new();
-        let mut rates = Vec::new();
+    /// Stops or resumes the mining of all nodes that run. One that fails doesn't keep the others from it.
+    async fn switch_all_miners(&self, is_on: bool, snapshot: &Snapshot) -> Answer {
+        let mut receipts = Vec::new();
         let mut failure = None;
-        for node in snapshot.networks().flat_map(|network| &network.nodes) {
-            let is_meant = only.map_or(node.is_running(), |only| only == node.index);
-            if !is_meant || (node.is_running() && node.mining.is_some() == is_on) {
-                continue;
-            }
-            match self.set_mining_of(node, is_on, aggregator).await {
-                Ok(rate) => {
-                    changed.push(node.name.as_str());
-                    rates.push((node.index, rate));
-                }
-                Err(reason) => failure = Some(format!("{}: {reason}", node.name)),
+        for node in snapshot.networks().flat_map(|network| &network.nodes).filter(|node| node.is_running()) {
+            match self.commands.perform(node.index, &NodeRequest::Mining { is_on }, &self.aggregator, snapshot).await {
+                Ok(receipt) => receipts.push(receipt),
+                Err(Refusal::Needless(_)) => {}
+                Err(refusal) => failure = Some(refusal),
             }
         }
 
-        let verb = if is_on { "started" } else { "stopped" };
-        let done = match changed[..] {
-            [] => return Err(failure.map_or(Refusal::Needless(format!("mining is {verb} already")), Refusal::Impossible)),
-            [name] => format!("{name} has {verb} mining"),
-            _ => format!("{} nodes have {verb} mining", changed.len()),
-        };
-        Ok(match failure {
-            Some(failure) => Receipt::plain(format!("{done}, but not {failure}")),
-            None => Receipt { text: done, began: Began::Mining(rates) },
-        })
-    }
-
-    /// Returns the node's new hashes per second.
-    async fn set_mining_of(&self, node: &Node, is_on: bool, aggregator: &Aggregator) -> Result<u64, String> {
-        let client = self.client_of(node.index, Some(node), aggregator).await?;
-        let result = if is_on {
-            let speed = self.speeds_before_stop.lock().await.get(&node.index).copied();
-            client.mining_start(speed).await.map(|()| speed.unwrap_or(Mining::DEFAULT_TRIES))
-        } else {
-            if let Some(mining) = node.mining {
-                self.speeds_before_stop.lock().await.insert(node.index, mining.tries_per_second);
+        let done = match &receipts[..] {
+            [] => {
+                let reason = if is_on { "all miners are mining already" } else { "no node is mining" };
+                return Err(failure.unwrap_or_else(|| Refusal::Needless(reason.to_owned())));
             }
-            client.mining_stop().await.map(|()| 0)
+            [only] => only.text.clone(),
+            all => format!("{} nodes {} mining", all.len(), if is_on { "start" } else { "stop" }),
         };
-        result.map_err(|error| error.to_string())
-    }
-
-    /// # Errors
-    /// Why the node takes no commands, for the user.
-    async fn client_of(&self, node: u32, shown: Option<&Node>, aggregator: &Aggregator) -> Result<Arc<Client>, String> {
-        let (source, index) = aggregator.find(node).ok_or("this node is not connected")?;
-        let SourceName::Server(source) = source else {
-            return Err("nodes that joined with --join are controlled where they run".to_owned());
-        };
-
-        let client = self.client(&source).await.ok_or_else(|| format!("{source} does not answer"))?;
-        Ok(match shown {
-            // The name on this dashboard need not be the one in its cluster.
-            Some(shown) if index > 0 => Arc::new(client.for_member(&shown.id)),
-            _ => client,
-        })
-    }
-}
-
-/// The node that carries out a command; `None` if it is not one that [`send`] knows.
-pub(super) fn target(command: &HostCommand) -> Option<u32> {
-    match command {
-        HostCommand::Publish(node)
-        | HostCommand::Rumor { node, .. }
-        | HostCommand::Pay { node, .. }
-        | HostCommand::Replace { node, .. }
-        | HostCommand::Mine { node, .. }
-        | HostCommand::Connect { node, .. }
-        | HostCommand::Forget { node, .. }
-        | HostCommand::Disconnect { node, .. }
-        | HostCommand::Ban { node, .. }
-        | HostCommand::Unban { node, .. } => Some(*node),
-        _ => None,
-    }
-}
-
-/// Returns the id of the message, the payment or the last block that the node has created.
-async fn send(client: &Client, command: &HostCommand) -> Result<Option<Hash256>, CallError> {
-    match command {
-        HostCommand::Publish(_) => return client.net_broadcast("test", "message", "test").await,
-        HostCommand::Rumor { text, .. } => {
-            // As text, a rumor that begins with 0x would be taken for digits.
-            let digits: Vec<String> = text.bytes().map(|byte| format!("{byte:02x}")).collect();
-            return client.net_broadcast(rumor::TOPIC, rumor::KIND, &format!("0x{}", digits.concat())).await;
+        if let Some(failure) = failure {
+            return Ok(Receipt::plain(format!("{done}, but not all: {failure}")));
         }
-        HostCommand::Pay { to, amount, fee, .. } => return client.node_pay(to, *amount, *fee).await.map(Some),
-        HostCommand::Mine { blocks, .. } => return Ok(client.mining_mine(*blocks).await?.pop()),
-        HostCommand::Replace { transfer, .. } => _ = client.replace_node_payment(transfer).await?,
-        HostCommand::Connect { address, .. } => client.net_connect(address).await?,
-        HostCommand::Forget { address, .. } => client.net_forget(address).await?,
-        HostCommand::Disconnect { id, .. } => client.net_disconnect(id).await?,
-        HostCommand::Ban { id, duration, .. } => client.net_ban(id, *duration).await?,
-        HostCommand::Unban { id, .. } => client.net_unban(id).await?,
-        _ => {}
+
+        let mut all_rates = Vec::new();
+        for receipt in receipts {
+            if let Began::Mining(rates) = receipt.began {
+                all_rates.extend(rates);
+            }
+        }
+        Ok(Receipt { text: done, began: Began::Mining(all_rates) })
     }
-    Ok(None)
+
+    /// Removes a node that doesn't run from this dashboard and from later ones.
+    fn dismiss(&self, index: u32, snapshot: &Snapshot) -> Answer {
+        let node = snapshot.networks().find_map(|network| network.node(index));
+        let Some((node, (source, _))) = node.zip(self.aggregator.find(index)) else {
+            return Err("this node is no longer watched".to_owned().into());
+        };
+        if node.state != NodeState::Down {
+            return Err(format!("{} is running: only a node that is down can be dismissed", node.name).into());
+        }
+
+        let stopped = lookup::find(&Query::node(&source.to_string())).stopped();
+        self.outputs.control(RunEvent::Removed { node: index });
+        Ok(Receipt::plain(match stopped.map_or(Ok(()), |node| node.entry.remove()) {
+            Ok(()) => format!("{} is hidden until it starts again; its data stays", node.name),
+            Err(error) => format!("{} is hidden, but only on this dashboard: {error}", node.name),
+        }))
+    }
 }

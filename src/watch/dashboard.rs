@@ -1,17 +1,17 @@
 //! What the two sessions of `rumormill watch` have in common: their arguments, and the nodes that they follow over RPC.
 
+use super::commands::WatchHost;
 use super::remote::follow_new;
 use super::{NodeCommands, conversation, follow};
 use crate::error::CliError;
-use crate::lookup::{self, Query};
 use crate::output::guard::{Files, Force};
 use crate::output::report::ReportArguments;
 use crate::session::Outputs;
 use crate::session::display::DisplayArguments;
 use rumormill_node::proto::EventSink;
 use rumormill_scenario::class::{Aggregator, SourceName};
-use rumormill_scenario::state::model::{Answer, ClassTopology, HostCommand, NodeState, Receipt, Snapshot};
-use rumormill_scenario::state::{ConversationReader, Record, RunEvent};
+use rumormill_scenario::state::model::{ClassTopology, Host, HostCommand, PlaybackRequest};
+use rumormill_scenario::state::{ConversationReader, Record};
 use std::path::Path;
 use std::sync::Arc;
 use tokio::task::AbortHandle;
@@ -43,6 +43,7 @@ impl Watch<'_> {
 
 /// Nodes in other processes.
 pub(super) struct RemoteNodes {
+    host: Host,
     names: Vec<String>,
     token: Option<String>,
     aggregator: Aggregator,
@@ -53,11 +54,11 @@ pub(super) struct RemoteNodes {
 
 impl RemoteNodes {
     /// Gives each node its row at once, because the tasks that follow them start in any order.
-    pub(super) fn new(names: Vec<String>, token: Option<String>, aggregator: Aggregator) -> Self {
+    pub(super) fn new(host: Host, names: Vec<String>, token: Option<String>, aggregator: Aggregator) -> Self {
         for name in &names {
             aggregator.add(&SourceName::Server(name.clone()));
         }
-        Self { names, token, aggregator, commands: NodeCommands::default(), listening: None }
+        Self { host, names, token, aggregator, commands: NodeCommands::default(), listening: None }
     }
 
     pub(super) fn follow(&self) {
@@ -74,22 +75,15 @@ impl RemoteNodes {
 
     /// Runs a command in the background, so that a slow node doesn't hold up the next one.
     pub(super) fn send(&mut self, command: HostCommand, outputs: Arc<Outputs>) {
-        if let HostCommand::Listen(link) = command {
+        if let HostCommand::Playback(PlaybackRequest::Listen(link)) = command {
             return self.listen(link, outputs);
         }
-        if command.is_playback() {
-            return;
-        }
 
-        let commands = self.commands.clone();
-        let aggregator = self.aggregator.clone();
+        let host = WatchHost { host: self.host, commands: self.commands.clone(), aggregator: self.aggregator.clone(), outputs };
         tokio::spawn(async move {
-            let Some(run) = &outputs.state else { return };
-            let snapshot = run.snapshot();
-            outputs.answer(match command {
-                HostCommand::Dismiss(node) => dismiss(node, &aggregator, &snapshot, &outputs),
-                command => commands.perform(&command, &aggregator, &snapshot).await,
-            });
+            if let Some(answer) = host.perform(&command).await {
+                host.outputs.answer(answer);
+            }
         });
     }
 
@@ -103,24 +97,6 @@ impl RemoteNodes {
             self.listening = Some(tokio::spawn(following).abort_handle());
         }
     }
-}
-
-/// Removes a node that doesn't run from this dashboard and from later ones.
-fn dismiss(index: u32, aggregator: &Aggregator, snapshot: &Snapshot, outputs: &Outputs) -> Answer {
-    let node = snapshot.networks().find_map(|network| network.node(index));
-    let Some((node, (source, _))) = node.zip(aggregator.find(index)) else {
-        return Err("this node is no longer watched".to_owned().into());
-    };
-    if node.state != NodeState::Down {
-        return Err(format!("{} is running: only a node that is down can be dismissed", node.name).into());
-    }
-
-    let stopped = lookup::find(&Query::node(&source.to_string())).stopped();
-    outputs.control(RunEvent::Removed { node: index });
-    Ok(Receipt::plain(match stopped.map_or(Ok(()), |node| node.entry.remove()) {
-        Ok(()) => format!("{} is hidden until it starts again; its data stays", node.name),
-        Err(error) => format!("{} is hidden, but only on this dashboard: {error}", node.name),
-    }))
 }
 
 /// Passes a record of a followed node on to the session.

@@ -15,12 +15,14 @@ pub(crate) mod operator;
 #[cfg(feature = "rpc")]
 mod remote;
 #[cfg(feature = "rpc")]
+mod rpc_node;
+#[cfg(feature = "rpc")]
 pub(crate) mod teacher;
 #[cfg(test)]
 mod tests;
 
 pub use crate::compat::moved_from_watch::*;
 #[cfg(feature = "rpc")]
-pub use commands::NodeCommands;
-#[cfg(feature = "rpc")]
 pub use remote::follow;
+#[cfg(feature = "rpc")]
+pub use rpc_node::NodeCommands;

@@ -7,7 +7,7 @@ use crate::output::{report, write_stderr};
 use crate::session::{RunClock, Session, SessionPlan, signals};
 use crate::shutdown::Shutdown;
 use rumormill_scenario::class::Aggregator;
-use rumormill_scenario::state::model::{Abilities, RunKind};
+use rumormill_scenario::state::model::{Host, RunKind};
 use rumormill_scenario::state::{RunInfo, tee};
 use rumormill_scenario::system_time;
 use std::pin::pin;
@@ -38,12 +38,12 @@ pub(crate) async fn run(watch: &Watch<'_>, shutdown: Shutdown) -> Result<ExitCod
     if names.is_empty() && !plan.has_dashboard() {
         write_stderr(format_args!("no node of yours runs on this machine yet: start one with `rumormill node`"));
     }
-    let abilities = Abilities { peers: true, joining: finds_nodes || names.len() > 1, ..Abilities::default() };
-    let mut remote = RemoteNodes::new(names, watch.token.clone(), aggregator);
+    let host = Host::watch(finds_nodes || names.len() > 1);
+    let mut remote = RemoteNodes::new(host, names, watch.token.clone(), aggregator);
 
     let (sender, mut commands) = mpsc::unbounded_channel();
     // A command can arrive after the run has ended.
-    session.show(&plan, abilities, move |command| drop(sender.send(command)), shutdown.clone())?;
+    session.show(&plan, host, move |command| drop(sender.send(command)), shutdown.clone())?;
     remote.follow();
     if finds_nodes {
         remote.follow_new();

@@ -1,6 +1,5 @@
 //! The session of a teacher, who runs the node that a class joins.
 
-use super::commands::target;
 use super::dashboard::{RemoteNodes, Watch, pass_on};
 use crate::error::CliError;
 use crate::output::{report, write_stderr};
@@ -14,7 +13,7 @@ use rumormill_node::chain::ChainSpec;
 use rumormill_node::net::Workers;
 use rumormill_node::proto::{Config, EventSink};
 use rumormill_scenario::class::{Aggregator, Class, ClassReport, Collector, Members};
-use rumormill_scenario::state::model::{Abilities, HostCommand, HostReport, LogLevel, RunKind};
+use rumormill_scenario::state::model::{Answer, Host, HostCommand, HostReport, LogLevel, RunKind};
 use rumormill_scenario::state::{Record, RunEvent, RunInfo, tee};
 use rumormill_scenario::system_time;
 use std::net::{Ipv4Addr, SocketAddr};
@@ -51,11 +50,10 @@ pub(crate) async fn run(watch: &Watch<'_>, port: u16, shutdown: Shutdown) -> Res
     let mut session = Session::open(&plan, info, RunClock::default(), |_| {})?;
     let mut teacher = Teacher::start(watch, port, &mut session).await?;
 
-    let abilities = Abilities { peers: true, joining: true, faults: true, ..Abilities::default() };
     let (sender, mut commands) = mpsc::unbounded_channel();
     // A command can arrive after the run has ended.
     let on_command = move |command| drop(sender.send(command));
-    session.show(&plan, abilities, on_command, shutdown.clone())?;
+    session.show(&plan, Host::class(), on_command, shutdown.clone())?;
     teacher.remote.follow();
 
     let mut shut_down = pin!(shutdown.wait());
@@ -65,7 +63,7 @@ pub(crate) async fn run(watch: &Watch<'_>, port: u16, shutdown: Shutdown) -> Res
             biased;
             reason = &mut shut_down => break reason,
             _ = due.tick() => teacher.tick().await,
-            Some(command) = commands.recv() => teacher.run(command, watch.name).await,
+            Some(command) = commands.recv() => teacher.run(command).await,
         }
     };
 
@@ -84,12 +82,12 @@ pub(crate) async fn run(watch: &Watch<'_>, port: u16, shutdown: Shutdown) -> Res
     Ok(reason.exit_code())
 }
 
-struct Teacher {
-    node: Node,
-    class: Class,
-    remote: RemoteNodes,
-    report: Option<Arc<ClassReport>>,
-    outputs: Arc<Outputs>,
+pub(super) struct Teacher {
+    pub node: Node,
+    pub class: Class,
+    pub remote: RemoteNodes,
+    pub report: Option<Arc<ClassReport>>,
+    pub outputs: Arc<Outputs>,
 }
 
 impl Teacher {
@@ -111,7 +109,7 @@ impl Teacher {
         invite(watch, node.address().map_or(port, |address| address.port()), session)?;
         outputs.control(RunEvent::Ranking { places: Vec::new() });
 
-        let remote = RemoteNodes::new(watch.nodes.to_vec(), watch.token.clone(), aggregator);
+        let remote = RemoteNodes::new(Host::class(), watch.nodes.to_vec(), watch.token.clone(), aggregator);
         Ok(Self { node, class: Class::new(members, watch.topology, start), remote, report, outputs })
     }
 
@@ -138,18 +136,24 @@ impl Teacher {
         }
     }
 
-    /// A command is for the class, for the teacher's own node, or for a node that is followed over RPC.
-    async fn run(&mut self, command: HostCommand, own_name: &str) {
-        if let Some(run) = &self.outputs.state
-            && let Some(answer) = self.class.perform(&command, &run.snapshot(), system_time())
-        {
-            self.update_class().await;
-            self.outputs.answer(answer);
-        } else if target(&command) == Some(own_node::INDEX) {
-            self.outputs.answer(own_node::perform(&command, &self.node, own_name).await);
-        } else {
-            self.remote.send(command, Arc::clone(&self.outputs));
+    async fn run(&mut self, command: HostCommand) {
+        match self.perform_here(&command).await {
+            Some(answer) => self.outputs.answer(answer),
+            None => self.remote.send(command, Arc::clone(&self.outputs)),
         }
+    }
+
+    /// Carries out a command for the class or the teacher's own node. Returns `None` for any other, such as one for a node that is
+    /// followed over RPC.
+    pub(super) async fn perform_here(&mut self, command: &HostCommand) -> Option<Answer> {
+        let snapshot = self.outputs.state.as_ref()?.snapshot();
+        if let Some(answer) = self.class.perform(command, &snapshot, system_time()) {
+            self.update_class().await;
+            return Some(answer);
+        }
+
+        let HostCommand::Node(own_node::INDEX, request) = command else { return None };
+        Some(own_node::execute(request, &self.node, &snapshot.node_name(own_node::INDEX)).await)
     }
 }
 

@@ -114,6 +114,18 @@ fn replaced_types_stay_in_compat() {
     assert!(conversions > 50, "{conversions}");
 }
 
+#[test]
+fn only_compat_deduces_the_host_from_a_seed_or_a_ranking() {
+    const GUESSES: [&str; 4] = ["seed.is_some()", "seed.is_none()", "ranking.is_some()", "ranking.is_none()"];
+
+    for source in ["scenario/src/state", "ui/src"] {
+        for path in rust_files(&root().join(source)) {
+            let code = production_code(&path);
+            assert!(!GUESSES.iter().any(|guess| code.contains(guess)), "{} should ask the `Host`", path.display());
+        }
+    }
+}
+
 /// The layers of the state of a run.
 const STATE: [&str; 8] = ["limits", "model", "records", "topics", "fold", "diagnosis", "wording", "run_state"];
 

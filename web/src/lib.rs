@@ -19,7 +19,7 @@ use picture::Picture;
 use ratatui::layout::Rect;
 use rumormill_node::store::text_file::TextReader;
 use rumormill_scenario::recording::{Player, Reader};
-use rumormill_scenario::state::model::{HostCommand, Load, LogLevel, RunSnapshot};
+use rumormill_scenario::state::model::{HostCommand, Load, LogLevel, PlaybackRequest, RunSnapshot};
 use rumormill_ui::{App, ColorDepth, Gesture, Input, Key, KeyCode, Options, ThemeName, TimeZone};
 use run::{Run, Settings};
 use std::io::Read;
@@ -278,7 +278,7 @@ impl Playground {
 
     /// Returns whether the user wants to leave the run.
     fn execute(&mut self, command: HostCommand) -> bool {
-        let leaves = command == HostCommand::Quit;
+        let leaves = command == HostCommand::Playback(PlaybackRequest::Quit);
         match &mut self.source {
             _ if leaves => {}
             Source::Run(run) => run.simulation.perform(command),
@@ -298,7 +298,7 @@ impl Playground {
 
     /// Pauses or continues a simulation or a replay. Unlike the key, it also works while a pop-up is open.
     pub fn toggle_pause(&mut self) {
-        self.execute(HostCommand::TogglePause);
+        self.execute(HostCommand::Playback(PlaybackRequest::TogglePause));
     }
 
     /// Goes to a moment of a replay, or to a later one of a simulation, which pauses there. Returns whether it can: for an earlier moment,
@@ -311,7 +311,7 @@ impl Playground {
                 run.wanted_slide = None;
                 run.simulation.skip_to(moment);
             }
-            Source::Replay(_) => _ = self.execute(HostCommand::Seek(moment)),
+            Source::Replay(_) => _ = self.execute(HostCommand::Playback(PlaybackRequest::Seek(moment))),
             Source::Run(_) | Source::Member(_) => return false,
         }
         true

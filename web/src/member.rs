@@ -13,14 +13,10 @@ use rumormill_node::store::MemoryStore;
 use rumormill_node::util::lock;
 use rumormill_node::wire::Message;
 use rumormill_scenario::class::{Feed, Instruction, Missed, NextLine, Reporter, WAITING};
-use rumormill_scenario::state::model::{
-    Abilities, Answer, Began, HostCommand, HostReport, Receipt, Refusal, RunSnapshot, Sent, answer_text,
-};
-use rumormill_scenario::state::{
-    ConversationReader, CurrentEvents, EventFold, EventQueue, Record, RunEvent, RunInfo, agent_with_name,
-};
-use rumormill_scenario::values::format::plural;
-use rumormill_scenario::{NodeCommand, system_time};
+use rumormill_scenario::run::BrowserHost;
+use rumormill_scenario::state::model::{Host, HostCommand, HostReport, RunSnapshot, answer_text};
+use rumormill_scenario::state::{CurrentEvents, EventFold, EventQueue, Record, RunEvent, RunInfo, agent_with_name};
+use rumormill_scenario::system_time;
 use serde_json::value::RawValue;
 use std::collections::VecDeque;
 use std::net::{Ipv4Addr, SocketAddr};
@@ -123,7 +119,7 @@ fn known_address(address: &str) -> Option<SocketAddr> {
 pub(crate) struct Member {
     simulation: Simulation,
     keys: KeyPair,
-    name: String,
+    host: BrowserHost,
     /// Where the node outside listens.
     address: SocketAddr,
     connection: Option<Connection>,
@@ -134,8 +130,6 @@ pub(crate) struct Member {
     lines: Arc<ClassFeed>,
     fold: EventFold,
     counted: Time,
-    /// The messages that the user looks at.
-    conversation: Option<ConversationReader>,
 }
 
 impl Member {
@@ -150,7 +144,7 @@ impl Member {
         let lines =
             Arc::new(ClassFeed { header: info.to_json().into(), start, current: Mutex::default(), waiting: Arc::default() });
         let mut fold = EventFold::new(&info, Arc::clone(&events));
-        fold.state.base.controls = Abilities { peers: true, ..Abilities::default() };
+        fold.state.report(HostReport::Identity(Host::browser_node()));
         let mut config = Config { mining: Some(Mining { tries_per_second: Mining::DEFAULT_TRIES }), ..Config::default() };
         // They are read for those who need them.
         config.timing.report = (Duration::ZERO, Duration::ZERO);
@@ -183,7 +177,7 @@ impl Member {
         Ok(Self {
             simulation,
             keys,
-            name,
+            host: BrowserHost::new(name),
             address,
             connection: None,
             exchange,
@@ -192,7 +186,6 @@ impl Member {
             lines,
             fold,
             counted: start,
-            conversation: None,
         })
     }
 
@@ -280,7 +273,7 @@ impl Member {
 
     pub(crate) fn snapshot(&mut self) -> RunSnapshot {
         let now = system_time();
-        if let Some(reader) = &mut self.conversation
+        if let Some(reader) = &mut self.host.conversation
             && let Some(news) = reader.poll(|query| Some(self.simulation.capture(OWN)?.read(now, query)))
         {
             self.events.control(now, news);
@@ -290,41 +283,8 @@ impl Member {
     }
 
     pub(crate) fn execute(&mut self, command: HostCommand) {
-        let answer = match command {
-            HostCommand::Listen(link) => {
-                self.conversation = link.map(|(node, peer)| ConversationReader::new(node, peer));
-                return;
-            }
-            _ if command.is_playback() => return,
-            HostCommand::Mining { is_on, .. } => Ok(self.set_mining(is_on)),
-            HostCommand::Mine { node, blocks } => Ok(self.mine(node, blocks)),
-            command => self.pass_to_node(&command),
-        };
+        let Some(answer) = self.host.perform(command, &mut self.simulation) else { return };
         self.events.control(system_time(), RunEvent::Notice { text: answer_text(&answer) });
         self.fold.state.report(HostReport::Answer(answer));
-    }
-
-    fn set_mining(&mut self, is_on: bool) -> Receipt {
-        let tries_per_second = if is_on { Mining::DEFAULT_TRIES } else { 0 };
-        self.simulation.command(OWN, Command::Mine(is_on.then_some(Mining { tries_per_second })));
-
-        let text = format!("{} {} mining", self.name, if is_on { "starts" } else { "stops" });
-        Receipt { text, began: Began::Mining(vec![(OWN as u32, tries_per_second)]) }
-    }
-
-    fn mine(&mut self, node: u32, blocks: u32) -> Receipt {
-        let above = self.simulation.node(OWN).map_or(0, |state| state.ledger().tip().height);
-        for _ in 0..blocks {
-            self.simulation.command(OWN, Command::MineBlock);
-        }
-
-        let text = format!("{} mines {}", self.name, plural(blocks.into(), "block", "blocks"));
-        Receipt { text, began: Began::Sent(Sent::NextBlock { node, above }) }
-    }
-
-    fn pass_to_node(&mut self, command: &HostCommand) -> Answer {
-        let translated = NodeCommand::of(command, |_| None).ok_or(Refusal::NEEDS_CLUSTER)??;
-        let id = self.simulation.originate(OWN, translated.command.clone());
-        translated.answer(&self.name, id.map_err(|error| error.to_string()))
     }
 }

@@ -3,7 +3,7 @@
 use rumormill_scenario::preset::EngineKind;
 use rumormill_scenario::preset::lessons::{self, Lesson};
 use rumormill_scenario::run::{LiveSimulation, SaveRun, SaveRunAs};
-use rumormill_scenario::state::model::{HostCommand, Snapshot};
+use rumormill_scenario::state::model::{HostCommand, PlaybackRequest, Snapshot};
 use rumormill_scenario::values::{format, parse_moment};
 use rumormill_scenario::{Preset, Speed, preset_change, preset_with_faults};
 use serde_json::json;
@@ -100,7 +100,7 @@ impl Run {
         }
 
         if latest.slide < wanted && self.has_steps_left(latest) {
-            self.simulation.perform(HostCommand::Slide(latest.slide + 1));
+            self.simulation.perform(HostCommand::Playback(PlaybackRequest::Slide(latest.slide + 1)));
         } else {
             self.wanted_slide = None;
         }

@@ -4,7 +4,7 @@ use crate::run::Run;
 use rumormill_node::chain::NodeId;
 use rumormill_scenario::limits::DEFAULT_FEE;
 use rumormill_scenario::preset::{Sequel, Stage};
-use rumormill_scenario::state::model::{Clock, ClockMode, HostCommand, Payment, Snapshot};
+use rumormill_scenario::state::model::{Clock, ClockMode, HostCommand, NodeRequest, Payment, Snapshot};
 use rumormill_scenario::values::{format, parse_coins};
 use rumormill_ui::App;
 use serde_json::{Value, json};
@@ -123,5 +123,5 @@ pub(crate) fn payment(snapshot: &Snapshot, account: &str, amount: &str) -> Resul
         let [balance, amount, fee] = [balance, amount, DEFAULT_FEE].map(format::coins);
         return Err(format!("You have {balance} coins, and need {amount} and the fee of {fee}."));
     }
-    Ok(HostCommand::Pay { node: 0, to, name, amount, fee: DEFAULT_FEE })
+    Ok(HostCommand::Node(0, NodeRequest::Pay { to, name, amount, fee: DEFAULT_FEE }))
 }

@@ -1,7 +1,10 @@
 //! The released types of commands, and their conversion to and from the [`HostCommand`] that the rest of the code uses.
 
 use crate::preset::{DoubleSpend, Fault, TimedFault};
-use crate::state::model::{ClassTopology, HostCommand, Misconduct, Transfer};
+use crate::state::model::{
+    ClassTopology, CommandSet, FaultRequest, Host, HostCommand, Misconduct, NodeRequest, PlaybackRequest, RunRequest, Transfer,
+    UndoTarget,
+};
 use crate::values::Selection;
 use std::time::Duration;
 
@@ -175,33 +178,35 @@ impl RunCommand {
 impl From<UserCommand> for HostCommand {
     fn from(command: UserCommand) -> Self {
         match command {
-            UserCommand::Inject(fault) => Self::inject(fault.kind, fault.duration),
-            UserCommand::SavePreset => Self::SavePreset(None),
+            UserCommand::Quit => Self::Playback(PlaybackRequest::Quit),
+            UserCommand::TogglePause => Self::Playback(PlaybackRequest::TogglePause),
+            UserCommand::Step => Self::Playback(PlaybackRequest::Step),
+            UserCommand::Speed(percent) => Self::Playback(PlaybackRequest::Speed(percent)),
+            UserCommand::Seek(moment) => Self::Playback(PlaybackRequest::Seek(moment)),
+            UserCommand::Slide(slide) => Self::Playback(PlaybackRequest::Slide(slide)),
+            UserCommand::Listen(link) => Self::Playback(PlaybackRequest::Listen(link)),
 
-            UserCommand::Quit => Self::Quit,
-            UserCommand::Resume(node) => Self::Resume(node),
-            UserCommand::Undo(number) => Self::Undo(number),
-            UserCommand::ClearFaults => Self::ClearFaults,
-            UserCommand::TogglePause => Self::TogglePause,
-            UserCommand::Step => Self::Step,
-            UserCommand::Speed(percent) => Self::Speed(percent),
-            UserCommand::Seek(moment) => Self::Seek(moment),
-            UserCommand::SaveChains => Self::SaveChains,
-            UserCommand::RestoreChains(number) => Self::RestoreChains(number),
-            UserCommand::Topology(topology) => Self::Topology(topology),
-            UserCommand::Publish(node) => Self::Publish(node),
-            UserCommand::ToggleTraffic => Self::ToggleTraffic,
-            UserCommand::Pay { node, to, name, amount, fee } => Self::Pay { node, to, name, amount, fee },
-            UserCommand::Connect { node, address } => Self::Connect { node, address },
-            UserCommand::Disconnect { node, id, name } => Self::Disconnect { node, id, name },
-            UserCommand::Ban { node, id, name, duration } => Self::Ban { node, id, name, duration },
-            UserCommand::Unban { node, id, name } => Self::Unban { node, id, name },
-            UserCommand::Replace { node, transfer } => Self::Replace { node, transfer },
-            UserCommand::Forget { node, address } => Self::Forget { node, address },
-            UserCommand::Mine { node, blocks } => Self::Mine { node, blocks },
-            UserCommand::Dismiss(node) => Self::Dismiss(node),
-            UserCommand::Listen(link) => Self::Listen(link),
-            UserCommand::Slide(slide) => Self::Slide(slide),
+            UserCommand::Publish(node) => Self::Node(node, NodeRequest::Publish),
+            UserCommand::Pay { node, to, name, amount, fee } => Self::Node(node, NodeRequest::Pay { to, name, amount, fee }),
+            UserCommand::Replace { node, transfer } => Self::Node(node, NodeRequest::Replace { transfer }),
+            UserCommand::Mine { node, blocks } => Self::Node(node, NodeRequest::Mine { blocks }),
+            UserCommand::Connect { node, address } => Self::Node(node, NodeRequest::Connect { address }),
+            UserCommand::Forget { node, address } => Self::Node(node, NodeRequest::Forget { address }),
+            UserCommand::Disconnect { node, id, name } => Self::Node(node, NodeRequest::Disconnect { id, name }),
+            UserCommand::Ban { node, id, name, duration } => Self::Node(node, NodeRequest::Ban { id, name, duration }),
+            UserCommand::Unban { node, id, name } => Self::Node(node, NodeRequest::Unban { id, name }),
+
+            UserCommand::Inject(fault) => Self::inject(fault.kind, fault.duration),
+            UserCommand::Resume(node) => Self::undo(UndoTarget::Pause(node)),
+            UserCommand::Undo(number) => Self::undo(UndoTarget::Fault(number)),
+            UserCommand::ClearFaults => Self::undo(UndoTarget::AllFaults),
+
+            UserCommand::ToggleTraffic => Self::Run(RunRequest::ToggleTraffic),
+            UserCommand::SavePreset => Self::Run(RunRequest::SavePreset(None)),
+            UserCommand::SaveChains => Self::Run(RunRequest::SaveChains),
+            UserCommand::RestoreChains(number) => Self::Run(RunRequest::RestoreChains(number)),
+            UserCommand::Topology(topology) => Self::Run(RunRequest::Topology(topology)),
+            UserCommand::Dismiss(node) => Self::Run(RunRequest::Dismiss(node)),
         }
     }
 }
@@ -210,13 +215,29 @@ impl From<RunCommand> for HostCommand {
     fn from(command: RunCommand) -> Self {
         match command {
             RunCommand::User(command) => command.into(),
-            RunCommand::Misbehave { node, how, duration } => Self::Misbehave { node, how, duration },
-            RunCommand::Behave(node) => Self::Behave(node),
-            RunCommand::DoubleSpend { attacker, attempt, share } => Self::DoubleSpend { attacker, attempt, share: Some(share) },
-            RunCommand::AddSlowly { to, bandwidth } => Self::Add { node: None, to, bandwidth: Some(bandwidth) },
-            RunCommand::Mining { node, is_on } => Self::Mining { node, is_on, rate: None },
-            RunCommand::UndoLatest => Self::UndoLatest(None),
-            RunCommand::SaveAs(name) => Self::SavePreset(Some(name)),
+            RunCommand::Misbehave { node, how, duration } => Self::Fault(FaultRequest::Misbehave { node, how, duration }),
+            RunCommand::Behave(node) => Self::undo(UndoTarget::Misbehavior(node)),
+            RunCommand::DoubleSpend { attacker, attempt, share } => {
+                Self::Fault(FaultRequest::DoubleSpend { attacker, attempt, share: Some(share) })
+            }
+            RunCommand::AddSlowly { to, bandwidth } => {
+                Self::Fault(FaultRequest::Add { node: None, to, bandwidth: Some(bandwidth) })
+            }
+            RunCommand::Mining { node: Some(node), is_on } => Self::Node(node, NodeRequest::Mining { is_on }),
+            RunCommand::Mining { node: None, is_on } => Self::Run(RunRequest::AllMining { is_on }),
+            RunCommand::UndoLatest => Self::undo(UndoTarget::Latest(None)),
+            RunCommand::SaveAs(name) => Self::Run(RunRequest::SavePreset(Some(name))),
+        }
+    }
+}
+
+impl Host {
+    /// Whether the command can be expressed in the type that the host receives.
+    pub fn takes(&self, command: &HostCommand) -> bool {
+        match self.commands {
+            CommandSet::All => true,
+            CommandSet::Extended => command.clone().into_run_command(0).is_some(),
+            CommandSet::Basic => command.clone().into_user_command(0).is_some(),
         }
     }
 }
@@ -225,53 +246,81 @@ impl HostCommand {
     /// The nearest [`RunCommand`], if there is one. `next_node` is the index that an added node would get.
     pub fn into_run_command(self, next_node: u32) -> Option<RunCommand> {
         Some(match self {
-            Self::Misbehave { node, how, duration } => RunCommand::Misbehave { node, how, duration },
-            Self::Behave(node) => RunCommand::Behave(node),
-            Self::DoubleSpend { attacker, attempt, share: Some(share) } => RunCommand::DoubleSpend { attacker, attempt, share },
-            Self::Add { to, bandwidth: Some(bandwidth), .. } => RunCommand::AddSlowly { to, bandwidth },
-            Self::Mining { node, is_on, .. } => RunCommand::Mining { node, is_on },
-            Self::UndoLatest(_) => RunCommand::UndoLatest,
-            Self::SavePreset(Some(name)) => RunCommand::SaveAs(name),
+            Self::Fault(FaultRequest::Misbehave { node, how, duration }) => RunCommand::Misbehave { node, how, duration },
+            Self::Fault(FaultRequest::DoubleSpend { attacker, attempt, share: Some(share) }) => {
+                RunCommand::DoubleSpend { attacker, attempt, share }
+            }
+            Self::Fault(FaultRequest::Add { to, bandwidth: Some(bandwidth), .. }) => RunCommand::AddSlowly { to, bandwidth },
+            Self::Fault(FaultRequest::Undo(UndoTarget::Misbehavior(node))) => RunCommand::Behave(node),
+            Self::Fault(FaultRequest::Undo(UndoTarget::Latest(_))) => RunCommand::UndoLatest,
+            Self::Node(node, NodeRequest::Mining { is_on }) => RunCommand::Mining { node: Some(node), is_on },
+            Self::Run(RunRequest::AllMining { is_on }) => RunCommand::Mining { node: None, is_on },
+            Self::Run(RunRequest::SavePreset(Some(name))) => RunCommand::SaveAs(name),
             command => RunCommand::User(command.into_user_command(next_node)?),
         })
     }
 
     /// The nearest [`UserCommand`], if there is one. It lends no hash power and slows no newcomer, and undoes only faults.
     pub fn into_user_command(self, next_node: u32) -> Option<UserCommand> {
-        Some(match self {
-            Self::DoubleSpend { attacker, attempt, share: None } => {
-                UserCommand::inject(Fault::DoubleSpend { attacker, attempt }, None)
-            }
-            Self::Add { node, to, .. } => UserCommand::inject(Fault::Add { node: node.unwrap_or(next_node), to }, None),
-            Self::UndoLatest(_) => UserCommand::Undo(None),
-            Self::SavePreset(None) => UserCommand::SavePreset,
-
-            Self::Inject(fault) => UserCommand::Inject(fault),
-            Self::Quit => UserCommand::Quit,
-            Self::Resume(node) => UserCommand::Resume(node),
-            Self::Undo(number) => UserCommand::Undo(number),
-            Self::ClearFaults => UserCommand::ClearFaults,
-            Self::TogglePause => UserCommand::TogglePause,
-            Self::Step => UserCommand::Step,
-            Self::Speed(percent) => UserCommand::Speed(percent),
-            Self::Seek(moment) => UserCommand::Seek(moment),
-            Self::SaveChains => UserCommand::SaveChains,
-            Self::RestoreChains(number) => UserCommand::RestoreChains(number),
-            Self::Topology(topology) => UserCommand::Topology(topology),
-            Self::Publish(node) => UserCommand::Publish(node),
-            Self::ToggleTraffic => UserCommand::ToggleTraffic,
-            Self::Pay { node, to, name, amount, fee } => UserCommand::Pay { node, to, name, amount, fee },
-            Self::Connect { node, address } => UserCommand::Connect { node, address },
-            Self::Disconnect { node, id, name } => UserCommand::Disconnect { node, id, name },
-            Self::Ban { node, id, name, duration } => UserCommand::Ban { node, id, name, duration },
-            Self::Unban { node, id, name } => UserCommand::Unban { node, id, name },
-            Self::Replace { node, transfer } => UserCommand::Replace { node, transfer },
-            Self::Forget { node, address } => UserCommand::Forget { node, address },
-            Self::Mine { node, blocks } => UserCommand::Mine { node, blocks },
-            Self::Dismiss(node) => UserCommand::Dismiss(node),
-            Self::Listen(link) => UserCommand::Listen(link),
-            Self::Slide(slide) => UserCommand::Slide(slide),
-            _ => return None,
-        })
+        match self {
+            Self::Playback(request) => Some(from_playback(request)),
+            Self::Node(node, request) => from_node(node, request),
+            Self::Fault(request) => from_fault(request, next_node),
+            Self::Run(request) => from_run(request),
+        }
     }
+}
+
+fn from_playback(request: PlaybackRequest) -> UserCommand {
+    match request {
+        PlaybackRequest::Quit => UserCommand::Quit,
+        PlaybackRequest::TogglePause => UserCommand::TogglePause,
+        PlaybackRequest::Step => UserCommand::Step,
+        PlaybackRequest::Speed(percent) => UserCommand::Speed(percent),
+        PlaybackRequest::Seek(moment) => UserCommand::Seek(moment),
+        PlaybackRequest::Slide(slide) => UserCommand::Slide(slide),
+        PlaybackRequest::Listen(link) => UserCommand::Listen(link),
+    }
+}
+
+fn from_node(node: u32, request: NodeRequest) -> Option<UserCommand> {
+    Some(match request {
+        NodeRequest::Publish => UserCommand::Publish(node),
+        NodeRequest::Pay { to, name, amount, fee } => UserCommand::Pay { node, to, name, amount, fee },
+        NodeRequest::Replace { transfer } => UserCommand::Replace { node, transfer },
+        NodeRequest::Mine { blocks } => UserCommand::Mine { node, blocks },
+        NodeRequest::Connect { address } => UserCommand::Connect { node, address },
+        NodeRequest::Forget { address } => UserCommand::Forget { node, address },
+        NodeRequest::Disconnect { id, name } => UserCommand::Disconnect { node, id, name },
+        NodeRequest::Ban { id, name, duration } => UserCommand::Ban { node, id, name, duration },
+        NodeRequest::Unban { id, name } => UserCommand::Unban { node, id, name },
+        _ => return None,
+    })
+}
+
+fn from_fault(request: FaultRequest, next_node: u32) -> Option<UserCommand> {
+    Some(match request {
+        FaultRequest::Inject(fault) => UserCommand::Inject(fault),
+        FaultRequest::DoubleSpend { attacker, attempt, share: None } => {
+            UserCommand::inject(Fault::DoubleSpend { attacker, attempt }, None)
+        }
+        FaultRequest::Add { node, to, .. } => UserCommand::inject(Fault::Add { node: node.unwrap_or(next_node), to }, None),
+        FaultRequest::Undo(UndoTarget::Latest(_)) => UserCommand::Undo(None),
+        FaultRequest::Undo(UndoTarget::Fault(number)) => UserCommand::Undo(number),
+        FaultRequest::Undo(UndoTarget::AllFaults) => UserCommand::ClearFaults,
+        FaultRequest::Undo(UndoTarget::Pause(node)) => UserCommand::Resume(node),
+        _ => return None,
+    })
+}
+
+fn from_run(request: RunRequest) -> Option<UserCommand> {
+    Some(match request {
+        RunRequest::ToggleTraffic => UserCommand::ToggleTraffic,
+        RunRequest::SavePreset(None) => UserCommand::SavePreset,
+        RunRequest::SaveChains => UserCommand::SaveChains,
+        RunRequest::RestoreChains(number) => UserCommand::RestoreChains(number),
+        RunRequest::Topology(topology) => UserCommand::Topology(topology),
+        RunRequest::Dismiss(node) => UserCommand::Dismiss(node),
+        _ => return None,
+    })
 }

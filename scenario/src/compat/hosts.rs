@@ -1,14 +1,22 @@
 //! The functions that take a released command. Each one converts it, and passes it on.
 
 use super::commands::{RunCommand, UserCommand};
+use crate::preset::EngineKind;
 use crate::recording::{Player, RecordingError};
-use crate::run::{CommandRequest, LiveSimulation, NodeCommand};
-use crate::state::model::{Answer, HostCommand};
+use crate::run::node_requests::{NO_HOST_NAMES, Step};
+use crate::run::{CommandRequest, LiveSimulation};
+use crate::state::model::{Abilities, Answer, Host, HostCommand, Refusal, UndoTarget};
+use rumormill_node::proto::Command;
 use std::net::SocketAddr;
 use tokio::sync::oneshot;
 
-fn in_words(answer: Answer) -> Result<String, String> {
-    answer.map(|receipt| receipt.text).map_err(|refusal| refusal.to_string())
+fn in_words(command: &HostCommand, answer: Answer) -> Result<String, String> {
+    match answer {
+        Ok(receipt) => Ok(receipt.text),
+        // Programs rely on being able to clear an empty list of faults.
+        Err(Refusal::Needless(text)) if *command == HostCommand::undo(UndoTarget::AllFaults) => Ok(text),
+        Err(refusal) => Err(refusal.to_string()),
+    }
 }
 
 impl CommandRequest {
@@ -20,8 +28,9 @@ impl CommandRequest {
     /// The same for any command.
     pub fn awaited(command: RunCommand) -> (Self, oneshot::Receiver<Result<String, String>>) {
         let (reply, result) = oneshot::channel();
+        let command = HostCommand::from(command);
         // The caller may have given up.
-        let request = Self::answering(command.into(), move |answer| drop(reply.send(in_words(answer))));
+        let request = Self::answering(command.clone(), move |answer| drop(reply.send(in_words(&command, answer))));
         (request, result)
     }
 }
@@ -68,8 +77,18 @@ impl crate::class::Class {
         snapshot: &crate::state::model::Snapshot,
         now: rumormill_node::proto::Time,
     ) -> Option<Result<String, String>> {
-        self.perform(&command.clone().into(), snapshot, now).map(in_words)
+        let command = HostCommand::from(command.clone());
+        let answer = self.perform(&command, snapshot, now)?;
+        Some(in_words(&command, answer))
     }
+}
+
+/// A dashboard command about a node's peers, translated for the node.
+pub struct NodeCommand {
+    pub node: u32,
+    pub command: Command,
+    /// What the node does, to follow its name: `connects to 127.0.0.1:8081`.
+    pub description: String,
 }
 
 /// Translates a dashboard command if it is about a node's peers. `address` returns where a node of this cluster listens.
@@ -77,5 +96,18 @@ impl crate::class::Class {
 /// # Errors
 /// A message for the user, if an address or id is invalid.
 pub fn node_command(command: &UserCommand, address: impl Fn(u32) -> Option<SocketAddr>) -> Option<Result<NodeCommand, String>> {
-    NodeCommand::of(&command.clone().into(), address)
+    let HostCommand::Node(node, request) = command.clone().into() else { return None };
+    Some(match Step::of(&request, &address) {
+        Ok(Step::Send(translation)) if matches!(translation.command, Command::ConnectHost(_)) => Err(NO_HOST_NAMES.to_owned()),
+        Ok(Step::Send(translation)) => {
+            Ok(NodeCommand { node, command: translation.command, description: translation.description })
+        }
+        Ok(Step::Mine(_) | Step::SwitchMining(_)) => return None,
+        Err(reason) => Err(reason),
+    })
+}
+
+/// The commands that a run on this engine supports.
+pub fn supported_controls(engine: EngineKind, readonly: bool) -> Abilities {
+    Host::cluster(engine, readonly).abilities
 }

@@ -2,6 +2,7 @@
 
 pub(crate) mod commands;
 pub(crate) mod hosts;
+mod undeclared_host;
 
 #[deprecated(since = "0.1.1", note = "use `NodeAction`")]
 pub use crate::run::NodeAction as NodeControl;

@@ -137,9 +137,10 @@ fn process_events(
     let mut has_new_links = false;
     while let Ok(event) = events.try_recv() {
         checker.on_event(&event);
-        story.on_event(&event, view(checker, faults, event.at.since(checker.facts().start)));
+        let at = event.at.since(checker.facts().start);
+        story.on_event(&event, view(checker, faults, at));
         user_changes.on_event(&event, |account| checker.facts().index(&NodeId(account.0)) == Some(event.node));
-        faults.observe(&event, &|id| checker.facts().index(id));
+        faults.observe(at, &event, &|id| checker.facts().index(id));
         if let Event::NewPeer { peer, .. } = &event.event
             && let Some(peer) = checker.facts().index(peer)
         {

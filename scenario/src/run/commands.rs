@@ -1,16 +1,21 @@
 //! Carries out the user's commands in a cluster, and answers them.
 
 use super::backend::NodeAction;
-use super::node_command::NodeCommand;
+use super::node_requests::{NO_HOST_NAMES, NodeAccess, NodeExecutor, describe_switch};
 use super::runner::{SavePresetAs, ScenarioRunner};
 use super::save::preset_name;
 use super::user_changes;
-use crate::preset::{EngineKind, Fault};
+use crate::preset::Fault;
 use crate::state::RunEvent;
-use crate::state::model::{Abilities, Answer, Began, HostCommand, HostReport, Receipt, Refusal, Sent, answer_text};
+use crate::state::model::{
+    Answer, Capability, FaultRequest, Host, HostCommand, HostReport, NodeRequest, PlaybackRequest, Receipt, Refusal, RunRequest,
+    Sent, answer_text,
+};
 use crate::values::{Selection, Speed};
+use rumormill_node::chain::Hash256;
 use rumormill_node::proto::Command;
 use rumormill_node::store::{Batch, MemoryStore, SharedStore, Store};
+use std::net::SocketAddr;
 
 /// A command, and who waits for its result: what was done, or why it was not.
 pub struct CommandRequest(Request);
@@ -47,31 +52,17 @@ impl From<HostCommand> for CommandRequest {
     }
 }
 
-/// The commands that a run on this engine supports.
-pub fn supported_controls(engine: EngineKind, readonly: bool) -> Abilities {
-    let is_simulation = engine == EngineKind::Simulation;
-    Abilities {
-        faults: !readonly,
-        peers: !readonly,
-        pause: is_simulation,
-        step: is_simulation,
-        speed: is_simulation,
-        joining: false,
-        traffic: !readonly,
-    }
-}
-
 /// What the user may do with a run, and what they have put aside.
 pub(super) struct Controls {
-    is_readonly: bool,
+    pub host: Host,
     pub save: Option<SavePresetAs>,
     /// The chains of all nodes at the moments that the user saved.
     snapshots: Vec<Vec<Option<Batch>>>,
 }
 
 impl Controls {
-    pub(super) fn new(is_readonly: bool, save: Option<SavePresetAs>) -> Self {
-        Self { is_readonly, save, snapshots: Vec::new() }
+    pub(super) fn new(host: Host, save: Option<SavePresetAs>) -> Self {
+        Self { host, save, snapshots: Vec::new() }
     }
 }
 
@@ -100,7 +91,7 @@ impl ScenarioRunner<'_> {
         match reply {
             Some(reply) => reply(answer),
             // The clock on the screen is answer enough.
-            None if command.is_playback() => {}
+            None if matches!(command, HostCommand::Playback(_)) => {}
             None => self.presenter.audience.listener.report(HostReport::Answer(answer)),
         }
     }
@@ -124,7 +115,7 @@ impl ScenarioRunner<'_> {
             0 => "there is no snapshot yet: use lab_snapshot first".to_owned(),
             count => format!("there is no snapshot {number}: choose 1 to {count}"),
         })?;
-        self.change_faults(&HostCommand::inject(Fault::Kill(Selection::All), None))?;
+        self.perform_fault(&FaultRequest::inject(Fault::Kill(Selection::All), None))?;
         // Nodes that were added since then start without blocks.
         for (store, chain) in self.cluster.backend.stores().iter().zip(chains.iter().chain(std::iter::repeat(&None))) {
             let mut restored = MemoryStore::new();
@@ -132,7 +123,7 @@ impl ScenarioRunner<'_> {
             chain.iter().for_each(|chain| drop(restored.commit(chain)));
             store.replace(Box::new(restored));
         }
-        self.change_faults(&HostCommand::inject(Fault::Restart(Selection::All), None))?;
+        self.perform_fault(&FaultRequest::inject(Fault::Restart(Selection::All), None))?;
         self.cluster.user_changes.omitted.insert("the return to a snapshot");
         Ok(Receipt::plain(format!("restarted all nodes with snapshot {number}")))
     }
@@ -146,89 +137,153 @@ impl ScenarioRunner<'_> {
     /// Returns `None` for commands that only change what is shown.
     fn run_command(&mut self, command: &HostCommand) -> Option<Answer> {
         Some(match command {
-            _ if command.is_playback() => return self.play(command),
-            HostCommand::SavePreset(name) => self.save(name.as_deref()),
-            HostCommand::Topology(_) => Err(Refusal::Unsupported("the preset decides how the nodes of a cluster are linked")),
-            _ if self.controls.is_readonly => Err(Refusal::ReadOnly),
-            _ => self.change_network(command),
+            HostCommand::Playback(request) => return self.play(request),
+            HostCommand::Node(node, request) => self.perform_on_node(*node, request),
+            HostCommand::Fault(request) => self.perform_fault(request),
+            HostCommand::Run(request) => self.perform_on_run(request),
         })
     }
 
-    fn play(&mut self, command: &HostCommand) -> Option<Answer> {
-        match command {
-            // The console ends the run; only a replay can seek.
-            HostCommand::Quit | HostCommand::Seek(_) => {}
-            HostCommand::Listen(link) => {
+    fn play(&mut self, request: &PlaybackRequest) -> Option<Answer> {
+        let host = self.controls.host;
+        match *request {
+            // The console ends the run.
+            PlaybackRequest::Quit => {}
+            PlaybackRequest::Listen(ref link) => {
                 self.presenter.conversations.choose(&mut self.cluster, &self.presenter.audience, link.as_ref());
             }
-            _ if !self.cluster.is_simulation() => {
-                let reason = "only virtual time can be paused, stepped and sped up: use --engine simulation";
-                return Some(Err(Refusal::Unsupported(reason)));
-            }
-            HostCommand::TogglePause => {
+            PlaybackRequest::Seek(_) => return Some(Err(host.refusal(Capability::Seek))),
+            _ if !host.can(Capability::Pause) => return host.refuse_pacing(request).map(Err),
+            PlaybackRequest::TogglePause => {
                 self.presenter.toggle_pause(&mut self.cluster);
                 return Some(Ok(Receipt::plain(if self.presenter.pace.is_paused { "paused" } else { "resumed" })));
             }
-            HostCommand::Speed(percent) => {
-                self.presenter.set_speed(&self.cluster, Speed::new(*percent));
+            PlaybackRequest::Speed(percent) => {
+                self.presenter.set_speed(&self.cluster, Speed::new(percent));
                 return Some(Ok(Receipt::plain(format!("speed {}", self.presenter.pace.speed))));
             }
-            HostCommand::Slide(slide) => self.presenter.go_to_slide(&mut self.cluster, *slide),
-            HostCommand::Step if self.presenter.pace.is_paused => self.step(),
-            HostCommand::Step => return Some(Err("pause the run first".to_owned().into())),
-            _ => {}
+            PlaybackRequest::Slide(slide) => self.presenter.go_to_slide(&mut self.cluster, slide),
+            PlaybackRequest::Step if self.presenter.pace.is_paused => self.step(),
+            PlaybackRequest::Step => return Some(Err("pause the run first".to_owned().into())),
         }
         None
     }
 
-    fn change_network(&mut self, command: &HostCommand) -> Answer {
-        if let Some(translated) = NodeCommand::of(command, |node| self.cluster.backend.address(node)) {
-            return self.send_node_command(&translated?);
+    fn perform_on_node(&mut self, node: u32, request: &NodeRequest) -> Answer {
+        self.controls.host.require(Capability::NodeRequests)?;
+        // A node that is down is told its hash rate when it starts.
+        if !matches!(request, NodeRequest::Mining { .. }) {
+            self.cluster.faults.check_running(node)?;
         }
 
-        match *command {
-            HostCommand::SaveChains => self.save_chains(),
-            HostCommand::RestoreChains(number) => self.restore_chains(number),
-            HostCommand::Mine { node, blocks: 1 } => {
-                self.cluster.process_events();
-                let above = self.cluster.checker.facts().heights().nth(node as usize).unwrap_or(0);
-                Ok(Receipt { began: Began::Sent(Sent::NextBlock { node, above }), ..self.change_faults(command)? })
-            }
-            HostCommand::Misbehave { node, how, duration } => {
+        let name = self.cluster.faults.names.of(node);
+        let access = ClusterNode { runner: self, node };
+        let receipt = NodeExecutor { access, index: node, name: &name }.execute_now(request)?;
+
+        let elapsed = self.cluster.elapsed();
+        self.cluster.faults.note_request(elapsed, node, &receipt);
+        Ok(receipt)
+    }
+
+    fn perform_fault(&mut self, request: &FaultRequest) -> Answer {
+        self.controls.host.require(Capability::Faults)?;
+        match *request {
+            FaultRequest::Misbehave { node, how, duration } => {
                 self.cluster.faults.check_misconduct(node, how, duration)?;
                 // Another program's backend may take no such orders. The node is honest, so this one changes nothing.
                 self.cluster.backend.set_misconduct(node, None)?;
-                self.change_faults(command)
             }
-            HostCommand::Mining { .. } | HostCommand::ToggleTraffic => {
-                let receipt = self.change_faults(command)?;
-                // They are no faults, so a story wouldn't notice them.
-                self.cluster.story.on_command();
-                Ok(receipt)
-            }
-            _ => self.change_faults(command),
+            // A ban may have been replaced since the last turn.
+            FaultRequest::Undo(_) => self.cluster.process_events(),
+            FaultRequest::Inject(_) | FaultRequest::DoubleSpend { .. } | FaultRequest::Add { .. } => {}
         }
+
+        let elapsed = self.cluster.elapsed();
+        let receipt = self.cluster.faults.perform(elapsed, request)?;
+        Ok(self.apply_command(receipt))
+    }
+
+    fn perform_on_run(&mut self, request: &RunRequest) -> Answer {
+        let host = self.controls.host;
+        let elapsed = self.cluster.elapsed();
+        let faults = &mut self.cluster.faults;
+
+        let receipt = match *request {
+            RunRequest::SavePreset(ref name) => return self.save(name.as_deref()),
+            RunRequest::Topology(_) => return Err(host.refusal(Capability::Topology)),
+            RunRequest::Dismiss(_) => return Err(host.refusal(Capability::Dismiss)),
+            _ if !host.can(Capability::ClusterFaults) => return Err(host.refusal(Capability::ClusterFaults)),
+            RunRequest::SaveChains => return self.save_chains(),
+            RunRequest::RestoreChains(number) => return self.restore_chains(number),
+
+            RunRequest::AllMining { is_on } => faults.switch_all_miners(elapsed, is_on)?,
+            RunRequest::HashRate { node, rate } => faults.set_hash_rate(elapsed, node, rate)?,
+            RunRequest::ToggleTraffic => faults.toggle_payments(elapsed)?,
+        };
+        Ok(self.apply_change(receipt))
+    }
+
+    /// Applies a command that has begun no fault, which a story therefore wouldn't notice by itself.
+    fn apply_change(&mut self, receipt: Receipt) -> Receipt {
+        let receipt = self.apply_command(receipt);
+        self.cluster.story.on_command();
+        receipt
     }
 
     fn note_command(&mut self, node: u32, command: &Command) {
         user_changes::note_command(&mut self.cluster, node, command);
         self.store_network();
     }
+}
 
-    fn send_node_command(&mut self, sent: &NodeCommand) -> Answer {
-        let NodeCommand { node, ref command, .. } = *sent;
-        self.cluster.faults.check_running(node)?;
+/// A node of a cluster. Its blocks on request and its mining go through the fault scheduler, so that a restart and a saved preset
+/// have them too.
+struct ClusterNode<'a, 'b> {
+    runner: &'a mut ScenarioRunner<'b>,
+    node: u32,
+}
 
-        let name = self.cluster.faults.names.of(node);
+impl NodeAccess for ClusterNode<'_, '_> {
+    async fn send(&mut self, command: Command) -> Result<Option<Hash256>, String> {
+        if matches!(command, Command::ConnectHost(_)) {
+            return Err(NO_HOST_NAMES.to_owned());
+        }
+
+        let cluster = &mut self.runner.cluster;
+        let creates_id = matches!(command, Command::Publish { .. } | Command::Transfer { .. } | Command::ReplaceTransfer { .. });
         // A paused node gets to the command when it resumes.
-        let id = if sent.creates_id() && self.cluster.faults.is_responsive(node) {
-            self.cluster.backend.originate(node, command.clone())
+        let id = if creates_id && cluster.faults.is_responsive(self.node) {
+            cluster.backend.originate(self.node, command.clone())?
         } else {
-            self.cluster.backend.control(node, NodeAction::Command(command.clone())).map(|()| None)
+            cluster.backend.control(self.node, NodeAction::Command(command.clone()))?;
+            None
         };
 
-        let receipt = sent.answer(&name, id)?;
-        self.note_command(node, command);
-        Ok(receipt)
+        self.runner.note_command(self.node, &command);
+        Ok(id)
+    }
+
+    async fn mine(&mut self, blocks: u32) -> Result<Option<Sent>, String> {
+        let node = self.node;
+        self.runner.cluster.process_events();
+        let above = self.runner.cluster.checker.facts().heights().nth(node as usize).unwrap_or(0);
+
+        let request = FaultRequest::inject(Fault::Mine { blocks, node }, None);
+        self.runner.perform_fault(&request).map_err(|refusal| refusal.to_string())?;
+        Ok(Some(Sent::NextBlock { node, above }))
+    }
+
+    async fn switch_mining(&mut self, is_on: bool) -> Result<Option<u64>, String> {
+        let cluster = &mut self.runner.cluster;
+        let rate = cluster.faults.switch_miner(cluster.elapsed(), self.node, is_on)?;
+        if rate.is_some() {
+            let text = describe_switch(&cluster.faults.names.of(self.node), is_on);
+            self.runner.apply_change(Receipt::plain(text));
+        }
+        Ok(rate)
+    }
+
+    fn address_of(&self, index: u32) -> Option<SocketAddr> {
+        self.runner.cluster.backend.address(index)
     }
 }

@@ -3,7 +3,7 @@
 use super::backend::{Action, NodeAction, NodeOrder};
 use super::runner::ScenarioRunner;
 use crate::preset::Payment;
-use crate::state::model::{Answer, Began, HostCommand, RelayKind, Sent};
+use crate::state::model::{Began, Receipt, RelayKind, Sent};
 use crate::state::{Happening, RunEvent};
 use crate::values::format;
 use rumormill_node::proto::{Command, Counters, Time};
@@ -46,10 +46,8 @@ impl ScenarioRunner<'_> {
         }
     }
 
-    /// Has the fault scheduler carry out a command.
-    pub(super) fn change_faults(&mut self, command: &HostCommand) -> Answer {
-        let elapsed = self.cluster.elapsed();
-        let mut receipt = self.cluster.faults.perform(elapsed, command)?;
+    /// Performs and reports what the fault scheduler has decided for a command, and completes its receipt.
+    pub(super) fn apply_command(&mut self, mut receipt: Receipt) -> Receipt {
         self.publish_news();
         self.publish(RunEvent::fault(receipt.text.clone()));
 
@@ -61,7 +59,7 @@ impl ScenarioRunner<'_> {
 
         self.apply_actions();
         self.presenter.audience.publish_faults(&mut self.cluster);
-        Ok(receipt)
+        receipt
     }
 
     fn publish_news(&mut self) {

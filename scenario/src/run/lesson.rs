@@ -3,7 +3,7 @@
 use crate::preset::lessons::LessonRuns;
 use crate::preset::variable::{UNKNOWN, fill};
 use crate::preset::{Comparison, Mention, Moment, Preset, Scene, Stage, StageFigure, StagePanel, Subject};
-use crate::state::model::{Abilities, ClockMode, HostCommand, Snapshot};
+use crate::state::model::{Abilities, ClockMode, HostCommand, PlaybackRequest, Snapshot};
 use rumormill_node::util::sanitize;
 use std::sync::Arc;
 
@@ -49,18 +49,21 @@ impl LessonProgress {
     /// Converts the number of a slide to the one that it has in the current run.
     pub(super) fn localize(&self, command: HostCommand) -> HostCommand {
         match command {
-            HostCommand::Slide(slide) => HostCommand::Slide(slide.saturating_sub(self.earlier_slides())),
+            HostCommand::Playback(PlaybackRequest::Slide(slide)) => {
+                HostCommand::Playback(PlaybackRequest::Slide(slide.saturating_sub(self.earlier_slides())))
+            }
             other => other,
         }
     }
 
     /// Whether a command goes on from the last slide of a run.
     pub(super) fn ends_run(command: &HostCommand, run: &Snapshot) -> bool {
-        let Some(stage) = &run.stage else { return *command == HostCommand::Slide(run.slide + 1) };
-        match command {
-            HostCommand::Slide(slide) => stage.is_over() && *slide == run.slide + 1,
+        let HostCommand::Playback(request) = command else { return false };
+        let Some(stage) = &run.stage else { return *request == PlaybackRequest::Slide(run.slide + 1) };
+        match request {
+            PlaybackRequest::Slide(slide) => stage.is_over() && *slide == run.slide + 1,
             // After leaving the script, this key lets the user go on watching.
-            HostCommand::TogglePause => stage.end.is_some() && run.waits_for_reader(),
+            PlaybackRequest::TogglePause => stage.end.is_some() && run.waits_for_reader(),
             _ => false,
         }
     }

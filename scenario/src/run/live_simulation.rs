@@ -2,7 +2,7 @@
 
 use super::lesson::{LessonProgress, Part};
 use super::save::NO_NAMES;
-use super::{Readers, RunListener, RunSettings, SavePresetAs, Scenario, ScenarioRunner, supported_controls};
+use super::{Readers, RunListener, RunSettings, SavePresetAs, Scenario, ScenarioRunner};
 use crate::measure::{Outcome, SpeedMeter};
 use crate::preset::lessons::LessonRuns;
 use crate::preset::{EngineKind, Preset, TimelineEntry};
@@ -96,8 +96,7 @@ impl LiveSimulation {
         let info = RunInfo::new(&preset, scenario.plan.count, start, settings.speed);
         let collector =
             Arc::new(Collector { lines: EventQueue::with_capacity(EVENTS), reports: Mutex::default(), now: Mutex::new(start) });
-        let mut fold = EventFold::new(&info, Arc::clone(&collector.lines)).keeping_current();
-        fold.state.base.controls = supported_controls(EngineKind::Simulation, false);
+        let fold = EventFold::new(&info, Arc::clone(&collector.lines)).keeping_current();
 
         let scenario = scenario.settings(settings).sink(collector.lines.sink()).listener(collector.clone());
         let mut runner = scenario.on_save_as(for_preset(&save, &preset)).into_runner();

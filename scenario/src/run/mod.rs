@@ -16,6 +16,7 @@
 mod adversary;
 mod audience;
 mod backend;
+mod browser_host;
 mod cluster;
 mod commands;
 mod conversations;
@@ -27,8 +28,8 @@ mod judge;
 mod lesson;
 mod listener;
 mod live_simulation;
-mod node_command;
 mod node_factory;
+pub(crate) mod node_requests;
 mod pace;
 mod presenter;
 #[cfg(feature = "tcp")]
@@ -43,16 +44,17 @@ mod shrink;
 mod story;
 mod user_changes;
 
-pub use crate::compat::hosts::node_command;
+pub use crate::compat::hosts::{NodeCommand, node_command, supported_controls};
 pub use backend::{Action, Backend, NodeAction, SimulationBackend, clock_lead, system_time};
 #[cfg(feature = "tcp")]
 pub use backend::{CHILD_COMMAND, DeletionWatch, Heartbeat, NodeClients, RunDirectory, SocketBackend, read_setup, run_child};
-pub use commands::{CommandRequest, supported_controls};
+pub use browser_host::BrowserHost;
+pub use commands::CommandRequest;
 pub use faults::{FaultScheduler, OwnFaults};
 pub use listener::RunListener;
 pub use live_simulation::{LiveSimulation, SaveRun, SaveRunAs};
-pub use node_command::NodeCommand;
 pub use node_factory::{NodeFactory, NodePlan, genesis_spec, node_keys, node_seed};
+pub use node_requests::{NodeAccess, NodeExecutor};
 #[cfg(feature = "tcp")]
 pub use reorg::reorg;
 pub use runner::{SavePreset, SavePresetAs, ScenarioRunner};

@@ -21,7 +21,7 @@ use super::user_changes;
 use crate::measure::{ExpectationChecker, Outcome};
 use crate::preset::{Plan, Preset, TimelineEntry};
 use crate::state::RunEvent;
-use crate::state::model::HostReport;
+use crate::state::model::{Host, HostReport};
 use rumormill_node::proto::{Command, EventSink};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -91,12 +91,17 @@ impl<'a> ScenarioRunner<'a> {
 
         let mut cluster = Cluster::new(backend, &plan, sinks);
         cluster.filter_unread_events(settings.readers, has_sinks);
+
+        let host = Host {
+            has_proof_of_work: cluster.faults.mines_on_request(),
+            ..Host::cluster(cluster.backend.kind(), settings.readonly)
+        };
         Self {
             ticks: Interval::new(TICK),
             sampler: Sampler::new(&plan, &settings, &cluster),
             judge: Judge::new(&plan, &settings),
             presenter: Presenter::new(Audience::new(listener, failures), &settings, &cluster),
-            controls: Controls::new(settings.readonly, save),
+            controls: Controls::new(host, save),
             keeper: None,
             cluster,
         }
@@ -166,9 +171,7 @@ impl<'a> ScenarioRunner<'a> {
         if self.presenter.audience.follows_state() {
             self.presenter.conversations.prepare_stage(&self.cluster);
         }
-        if !self.cluster.faults.mines_on_request() {
-            self.presenter.audience.listener.report(HostReport::NoProofOfWork);
-        }
+        self.presenter.audience.listener.report(HostReport::Identity(self.controls.host));
         self.cluster.faults.start();
         self.apply_scheduled();
         self.presenter.audience.publish_changes(&self.cluster);

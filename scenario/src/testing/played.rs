@@ -1,8 +1,8 @@
 //! Snapshots with real data, from a simulation of a built-in preset.
 
 use crate::preset::{BUILT_IN, Plan, Preset};
-use crate::run::{Readers, RunListener, RunSettings, Scenario, supported_controls};
-use crate::state::model::{RunSnapshot, Snapshot};
+use crate::run::{Readers, RunListener, RunSettings, Scenario};
+use crate::state::model::{HostReport, RunSnapshot, Snapshot};
 use crate::state::{RunEvent, RunInfo, RunState};
 use crate::values::Speed;
 use rumormill_node::proto::{EventSink, Time};
@@ -15,6 +15,10 @@ struct Audience(Mutex<RunState>);
 impl RunListener for Audience {
     fn control(&self, at: Time, control: RunEvent) {
         lock(&self.0).apply(at, &control);
+    }
+
+    fn report(&self, report: HostReport) {
+        lock(&self.0).report(report);
     }
 }
 
@@ -29,8 +33,7 @@ pub fn played_preset(preset: &Preset, until: Duration) -> RunSnapshot {
     let scenario = Scenario::simulated(preset);
     let start = scenario.start_time();
 
-    let mut state = RunState::new(&RunInfo::new(preset, Plan::new(preset).count, start, Speed::REAL));
-    state.base.controls = supported_controls(preset.engine, false);
+    let state = RunState::new(&RunInfo::new(preset, Plan::new(preset).count, start, Speed::REAL));
     let audience = Arc::new(Audience(Mutex::new(state)));
     let for_events = Arc::clone(&audience);
     let sink: EventSink = Arc::new(move |event| lock(&for_events.0).observe(&event));

@@ -4,13 +4,13 @@ use super::older_nodes::{self, if_known};
 use super::{CallError, Client, ClientError, Subscription};
 use crate::rpc::{NodeStatus, NodeSummary, Overview, PeerInfo, Readiness, SyncStatus};
 use rumormill_node::capture::Entry;
-use rumormill_node::chain::{Hash256, Transfer, TxId};
+use rumormill_node::chain::{AccountId, Hash256};
 use serde_json::{Value, json};
 use std::time::Duration;
 #[cfg(feature = "wallet")]
 use {
     crate::rpc::{AccountInfo, History, Matches, PaymentInfo, TransactionInfo, TransferInfo},
-    rumormill_node::chain::{AccountId, Transaction},
+    rumormill_node::chain::{Transaction, Transfer, TxId},
 };
 
 /// Questions about a node.
@@ -84,32 +84,54 @@ impl Client {
         self.try_call::<Value>(method, parameters).await.map(drop)
     }
 
-    pub(crate) async fn node_pay(&self, to: &str, amount: u64, fee: u64) -> Result<Hash256, CallError> {
-        self.try_call("node_pay", json!({ "to": to, "amount": amount, "fee": fee })).await
+    /// With a nonce in `replaces`, the payment takes the place of the node's own pending one.
+    pub(crate) async fn node_pay(
+        &self,
+        to: &AccountId,
+        amount: u64,
+        fee: u64,
+        replaces: Option<u64>,
+    ) -> Result<Hash256, CallError> {
+        let mut parameters = json!({ "to": to, "amount": amount, "fee": fee });
+        // Version 0.1.0 refuses the parameter.
+        if let Some(nonce) = replaces {
+            parameters["replaces"] = nonce.into();
+        }
+        self.try_call("node_pay", parameters).await
     }
 
-    /// Replaces the node's own pending payment that has the nonce of this transfer.
-    pub(crate) async fn replace_node_payment(&self, transfer: &Transfer) -> Result<TxId, CallError> {
-        let Transfer { to, amount, fee, nonce, .. } = transfer;
-        self.try_call("node_pay", json!({ "to": to, "amount": amount, "fee": fee, "replaces": nonce })).await
+    /// The node's hashes per second, or `None` if it isn't mining.
+    pub(crate) async fn hash_rate(&self) -> Result<Option<u64>, CallError> {
+        let status: Value = self.try_call("mining_status", json!({})).await?;
+        Ok(status["hashes_per_second"].as_u64())
     }
 
-    /// Without a speed, the node mines at the default one.
-    pub(crate) async fn mining_start(&self, hashes_per_second: Option<u64>) -> Result<(), CallError> {
-        self.execute("mining_start", json!({ "hashes_per_second": hashes_per_second })).await
+    /// A node that is too old to remember its hash rate gets the one that the caller has `remembered`, or else the default.
+    pub(crate) async fn resume_mining(&self, remembered: Option<u64>) -> Result<(), CallError> {
+        match self.execute("mining_start", json!({ "resume": true })).await {
+            Err(error) if older_nodes::lacks_parameter(&error) => {
+                self.execute("mining_start", json!({ "hashes_per_second": remembered })).await
+            }
+            result => result,
+        }
     }
 
     pub(crate) async fn mining_stop(&self) -> Result<(), CallError> {
         self.execute("mining_stop", json!({})).await
     }
 
+    /// Mines all the blocks, even if that raises the difficulty.
     pub(crate) async fn mining_mine(&self, blocks: u32) -> Result<Vec<Hash256>, CallError> {
-        self.try_call("mining_mine", json!({ "blocks": blocks })).await
+        match self.try_call("mining_mine", json!({ "blocks": blocks, "raise_difficulty": true })).await {
+            Err(error) if older_nodes::lacks_parameter(&error) => self.try_call("mining_mine", json!({ "blocks": blocks })).await,
+            result => result,
+        }
     }
 
     /// Returns the id of the message, unless the node is too old to tell it.
-    pub(crate) async fn net_broadcast(&self, protocol: &str, kind: &str, data: &str) -> Result<Option<Hash256>, CallError> {
-        let message = json!({ "protocol": protocol, "kind": kind, "data": data });
+    pub(crate) async fn net_broadcast(&self, protocol: &str, kind: &str, data: &[u8]) -> Result<Option<Hash256>, CallError> {
+        let digits: Vec<String> = data.iter().map(|byte| format!("{byte:02x}")).collect();
+        let message = json!({ "protocol": protocol, "kind": kind, "data": format!("0x{}", digits.concat()) });
         let id = if_known(self.try_call("net_broadcast", message.clone()).await)?;
         if id.is_none() {
             self.execute("net_publish", message).await?;
@@ -190,7 +212,7 @@ impl Client {
         let mut parameters = submission(transaction);
         parameters["only_next_nonce"] = true.into();
         match self.execute("mempool_submit", parameters).await {
-            Err(error) if older_nodes::cannot_check_nonce(&error) => self.mempool_submit(transaction).await,
+            Err(error) if older_nodes::lacks_parameter(&error) => self.mempool_submit(transaction).await,
             result => result,
         }
     }

@@ -123,8 +123,7 @@ pub(super) fn payment(id: &TxId, transaction: TransactionInfo) -> PaymentInfo {
     }
 }
 
-/// Version 0.1.0 refuses the parameter `only_next_nonce`.
-#[cfg(feature = "wallet")]
-pub(super) fn cannot_check_nonce(error: &CallError) -> bool {
+/// Whether the node may be older than one of the parameters, such as `only_next_nonce` or `resume`.
+pub(super) fn lacks_parameter(error: &CallError) -> bool {
     matches!(error, CallError::Rejected { code: Some(RpcError::INVALID_PARAMETERS), .. })
 }

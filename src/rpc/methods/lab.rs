@@ -3,10 +3,12 @@
 use super::Access::{Read, Write};
 use super::documentation::{CLUSTER, IN_MEMORY};
 use super::{Call, NoParameters, Registry, RpcError, find_node};
-use rumormill_node::proto::{Command, Mining};
+use rumormill_node::proto::{Command, Mining, State};
 use rumormill_scenario::limits::DEFAULT_MISCONDUCT;
 use rumormill_scenario::preset::Fault;
-use rumormill_scenario::state::model::{Answer, FaultLine, HostCommand, Misconduct, Refusal, Snapshot};
+use rumormill_scenario::state::model::{
+    Answer, FaultLine, FaultRequest, HostCommand, Misconduct, NodeRequest, Refusal, RunRequest, Snapshot, UndoTarget,
+};
 use rumormill_scenario::values::{LinkChange, parse_share};
 use rumormill_scenario::{CommandRequest, read_fault};
 use schemars::JsonSchema;
@@ -47,6 +49,15 @@ pub(super) fn add(methods: &mut Registry) {
     methods.mark_last(IN_MEMORY);
 }
 
+#[derive(Clone, Copy)]
+pub(super) enum MiningChange {
+    Stop,
+    /// Mine at the hash rate that the node had last.
+    Resume,
+    /// Mine with so many hashes per second.
+    Rate(u64),
+}
+
 impl<P> Call<P> {
     /// Has the cluster carry out a command. Returns what it did, in words.
     async fn run(&self, command: HostCommand) -> Result<String, RpcError> {
@@ -62,17 +73,28 @@ impl<P> Call<P> {
         reply.await.map_err(|_| RpcError::Rejected("the run has ended".to_owned()))
     }
 
-    /// Has the node mine with so many hashes per second, or not at all. A cluster keeps that among the changes in force.
-    pub(super) async fn set_hash_rate(&self, rate: Option<u64>) -> Result<(), RpcError> {
-        if self.server.commands.is_none() {
-            return self.execute(Command::Mine(rate.map(|tries_per_second| Mining { tries_per_second }))).await;
-        }
-
+    /// A cluster keeps the change among those in force.
+    pub(super) async fn change_mining(&self, change: MiningChange) -> Result<(), RpcError> {
         // A node answers in order. So this fails if it is down, and the second query returns once it has the new rate.
         let client = self.client()?;
-        client.query(|_| ()).await?;
-        let node = Some(self.node()?.index);
-        match self.ask(HostCommand::Mining { node, is_on: rate.is_some(), rate }).await? {
+        let last = client.query(State::last_mining).await?;
+
+        if self.server.commands.is_none() {
+            let mining = match change {
+                MiningChange::Stop => None,
+                MiningChange::Resume => Some(last),
+                MiningChange::Rate(tries_per_second) => Some(Mining { tries_per_second }),
+            };
+            return self.execute(Command::Mine(mining)).await;
+        }
+
+        let node = self.node()?.index;
+        let command = match change {
+            MiningChange::Stop => HostCommand::Node(node, NodeRequest::Mining { is_on: false }),
+            MiningChange::Resume => HostCommand::Node(node, NodeRequest::Mining { is_on: true }),
+            MiningChange::Rate(rate) => HostCommand::Run(RunRequest::HashRate { node, rate }),
+        };
+        match self.ask(command).await? {
             Ok(_) | Err(Refusal::Needless(_)) => Ok(client.query(|_| ()).await?),
             Err(refusal) => Err(RpcError::Rejected(refusal.to_string())),
         }
@@ -220,7 +242,7 @@ struct Misbehave {
 
 async fn misbehave(call: Call<Misbehave>) -> Result<String, RpcError> {
     let duration = call.parameters.seconds.map_or(DEFAULT_MISCONDUCT, Duration::from_secs);
-    call.run(HostCommand::Misbehave { node: call.node()?.index, how: call.parameters.how, duration }).await
+    call.run(HostCommand::Fault(FaultRequest::Misbehave { node: call.node()?.index, how: call.parameters.how, duration })).await
 }
 
 #[derive(Deserialize, JsonSchema)]
@@ -271,7 +293,7 @@ struct Undo {
 }
 
 async fn undo(call: Call<Undo>) -> Result<String, RpcError> {
-    call.run(HostCommand::Undo(call.parameters.fault)).await
+    call.run(HostCommand::undo(UndoTarget::Fault(call.parameters.fault))).await
 }
 
 #[derive(Deserialize, JsonSchema)]
@@ -292,7 +314,7 @@ async fn reorg(call: Call<Depth>) -> Result<String, RpcError> {
 }
 
 async fn snapshot(call: Call<NoParameters>) -> Result<String, RpcError> {
-    call.run(HostCommand::SaveChains).await
+    call.run(HostCommand::Run(RunRequest::SaveChains)).await
 }
 
 #[derive(Deserialize, JsonSchema)]
@@ -303,7 +325,7 @@ struct SnapshotNumber {
 }
 
 async fn revert(call: Call<SnapshotNumber>) -> Result<String, RpcError> {
-    call.run(HostCommand::RestoreChains(call.parameters.snapshot)).await
+    call.run(HostCommand::Run(RunRequest::RestoreChains(call.parameters.snapshot))).await
 }
 
 #[cfg(test)]

@@ -1,6 +1,7 @@
 //! `node_`, `mining_` and `sync_`: what a node is doing.
 
 use super::Access::{Read, Write};
+use super::lab::MiningChange;
 use super::{Call, NoParameters, Registry, RpcError};
 use crate::rpc::examples;
 use crate::rpc::limits::{MINED_BLOCKS, MINING_TIMEOUT};
@@ -332,22 +333,31 @@ struct Speed {
     /// Defaults to 2000.
     #[schemars(extend("examples" = [5_000]))]
     hashes_per_second: Option<u64>,
+    /// Default to the hash rate that the node had last, instead of 2000.
+    #[schemars(extend("x-after-node" = true))]
+    resume: Option<bool>,
 }
 
 async fn start_mining(call: Call<Speed>) -> Result<bool, RpcError> {
-    let tries_per_second = call.parameters.hashes_per_second.unwrap_or(Mining::DEFAULT_TRIES);
+    let Speed { hashes_per_second, resume } = call.parameters;
+    if hashes_per_second.is_none() && resume == Some(true) {
+        call.change_mining(MiningChange::Resume).await?;
+        return Ok(true);
+    }
+
+    let tries_per_second = hashes_per_second.unwrap_or(Mining::DEFAULT_TRIES);
     if tries_per_second == 0 {
         return Err(RpcError::Parameters("hashes_per_second is 0: use mining_stop to stop mining".to_owned()));
     }
     if tries_per_second > MAX_TRIES {
         return Err(RpcError::Parameters(format!("hashes_per_second is {tries_per_second}, the limit is {MAX_TRIES}")));
     }
-    call.set_hash_rate(Some(tries_per_second)).await?;
+    call.change_mining(MiningChange::Rate(tries_per_second)).await?;
     Ok(true)
 }
 
 async fn stop_mining(call: Call<NoParameters>) -> Result<bool, RpcError> {
-    call.set_hash_rate(None).await?;
+    call.change_mining(MiningChange::Stop).await?;
     Ok(true)
 }
 

@@ -174,3 +174,26 @@ async fn reorg_overtakes_the_node_that_mines_and_other_reorgs() {
     }
     server.stop().await;
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn mining_resumes_at_its_last_rate_only_on_request() {
+    let server = Server::start().await;
+    let client = server.client().await;
+
+    for (parameters, rate) in [
+        (json!({ "resume": true }), 2_000),
+        (json!([500]), 500),
+        (json!({ "resume": true }), 500),
+        (json!([null, "alice", true]), 500),
+        (json!({ "resume": true, "hashes_per_second": 700 }), 700),
+        (json!({}), 2_000),
+    ] {
+        client.call::<bool>("mining_start", parameters.clone()).await.unwrap();
+        assert_eq!(client.hash_rate().await.unwrap(), Some(rate), "{parameters}");
+
+        // A second stop must not make it forget.
+        client.mining_stop().await.unwrap();
+        client.mining_stop().await.unwrap();
+    }
+    server.stop().await;
+}

@@ -7,7 +7,8 @@ use rumormill_scenario::state::diagnosis::CatchUp;
 use serde_json::{Value, json};
 use tokio::net::TcpListener;
 
-/// Connects to a server that has only these methods, each with a fixed result. Like version 0.1.0, it can't check nonces.
+/// Connects to a server that has only these methods, each with a fixed result. Like version 0.1.0, it can't check nonces or
+/// resume mining. It starts mining only at 500 hashes per second.
 async fn client_of(results: Value) -> Client {
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let address = listener.local_addr().unwrap().to_string();
@@ -26,6 +27,8 @@ async fn client_of(results: Value) -> Client {
 fn answer(request: &Value, results: &Value) -> Value {
     let code = match results.get(request["method"].as_str().unwrap()) {
         Some(_) if request["params"].get("only_next_nonce").is_some() => RpcError::INVALID_PARAMETERS,
+        Some(_) if request["params"].get("resume").is_some() => RpcError::INVALID_PARAMETERS,
+        Some(_) if request["method"] == "mining_start" && request["params"]["hashes_per_second"] != 500 => RpcError::NODE_DOWN,
         Some(result) => return json!({ "id": request["id"], "result": result }),
         None => RpcError::UNKNOWN_METHOD,
     };
@@ -114,10 +117,17 @@ async fn payment_is_submitted_and_found_without_the_methods_for_payments() {
 }
 
 #[tokio::test]
+async fn mining_resumes_at_the_rate_that_the_caller_remembers() {
+    let client = client_of(json!({ "mining_start": true })).await;
+    client.resume_mining(Some(500)).await.unwrap();
+    client.resume_mining(None).await.unwrap_err();
+}
+
+#[tokio::test]
 async fn message_is_published_without_an_id() {
     let client = client_of(json!({ "net_publish": true })).await;
-    assert_eq!(client.net_broadcast("chat", "line", "hello").await.unwrap(), None);
+    assert_eq!(client.net_broadcast("chat", "line", b"hello").await.unwrap(), None);
 
     let refusing = client_of(json!({})).await;
-    assert!(refusing.net_broadcast("chat", "line", "hello").await.is_err());
+    assert!(refusing.net_broadcast("chat", "line", b"hello").await.is_err());
 }

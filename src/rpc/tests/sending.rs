@@ -88,10 +88,10 @@ async fn broadcast_returns_the_id_under_which_the_message_spreads() {
     let client = server.client().await;
     let mut events = server.node.events();
 
-    let error = client.net_broadcast(&"a".repeat(MAX_TEXT + 1), "line", "hello").await.unwrap_err().to_string();
+    let error = client.net_broadcast(&"a".repeat(MAX_TEXT + 1), "line", b"hello").await.unwrap_err().to_string();
     assert!(error.contains("limited to"), "{error}");
 
-    let sent = client.net_broadcast(&"a".repeat(MAX_TEXT), "line", "hello").await.unwrap();
+    let sent = client.net_broadcast(&"a".repeat(MAX_TEXT), "line", b"hello").await.unwrap();
     loop {
         if let Event::Published { id, .. } = tokio::time::timeout(TIMEOUT, events.next()).await.unwrap().unwrap() {
             return assert_eq!(sent, Some(id));

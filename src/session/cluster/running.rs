@@ -16,8 +16,8 @@ use crate::shutdown::{Reason, Shutdown};
 use rumormill_scenario::preset::TimelineEntry;
 use rumormill_scenario::run::{SavePresetAs, save_preset_as};
 use rumormill_scenario::state::RunEvent;
-use rumormill_scenario::state::model::HostCommand;
-use rumormill_scenario::{Backend, CommandRequest, Scenario, Speed, supported_controls};
+use rumormill_scenario::state::model::{Host, HostCommand};
+use rumormill_scenario::{Backend, CommandRequest, Scenario, Speed};
 use std::path::Path;
 use std::sync::Arc;
 use std::sync::mpsc::{Receiver, Sender, channel};
@@ -61,10 +61,10 @@ impl RunningCluster {
             ));
         }
 
-        let abilities = supported_controls(plan.preset.engine, settings.readonly);
+        let host = Host::cluster(plan.preset.engine, settings.readonly);
         // The run may have ended already.
         let on_command = move |command: HostCommand| drop(sender.send(command.into()));
-        session.show(&plan.session, abilities, on_command, shutdown.clone())?;
+        session.show(&plan.session, host, on_command, shutdown.clone())?;
 
         Ok(Self { backend, session, invitation, rpc, commands })
     }

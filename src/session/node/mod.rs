@@ -1,5 +1,6 @@
 //! Runs a single node. [`run_steps`] lists the steps, and each has a file.
 
+pub(crate) mod commands;
 mod directions;
 mod failures;
 mod guest_directory;

@@ -6,10 +6,10 @@ use crate::config::{Configuration, NetworkName, Settings, chain_spec};
 use crate::rpc::ListenAddress;
 use crate::session::{SessionPlan, invitation};
 use clap::ValueEnum;
-use rumormill_node::chain::{ChainSpec, NodeId};
+use rumormill_node::chain::{ChainSpec, NodeId, SealKind};
 use rumormill_node::net::Transport;
 use rumormill_node::proto::{Config, Failure, Time};
-use rumormill_scenario::state::model::RunKind;
+use rumormill_scenario::state::model::{Host, RunKind};
 use rumormill_scenario::state::{RunInfo, agent_with_name, default_name, diagnosis};
 use std::net::SocketAddr;
 use std::num::NonZeroUsize;
@@ -41,7 +41,7 @@ pub(super) struct StartPlan<'a> {
     pub rpc: Option<ListenAddress>,
     pub uses_upnp: bool,
     /// On a public network, misbehavior would bother strangers, and get the node banned for days.
-    pub is_in_lab: bool,
+    is_in_lab: bool,
     /// The dashboard of the class that it joins.
     pub class: Option<PeerAddress>,
     pub session: SessionPlan<'a>,
@@ -137,6 +137,10 @@ impl<'a> StartPlan<'a> {
     /// What its log calls the node with this id.
     pub(super) fn log_name_for(&self, id: &NodeId) -> String {
         self.name.clone().unwrap_or_else(|| id.short())
+    }
+
+    pub(super) fn host(&self) -> Host {
+        Host { has_proof_of_work: self.network.spec.seal == SealKind::Work, is_public: !self.is_in_lab, ..Host::single_node() }
     }
 
     pub(super) fn run_info(&self, id: &NodeId, start: Time) -> RunInfo {

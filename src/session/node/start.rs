@@ -1,6 +1,7 @@
 //! Starts a node, then its RPC server, and then its dashboard or printed lines.
 
 use super::NodeProtocols;
+use super::commands::tap_changes;
 use super::open::{Home, NodeSession};
 use super::plan::{Plot, StartPlan};
 use crate::error::CliError;
@@ -17,12 +18,12 @@ use rumormill_node::capture::Scope;
 use rumormill_node::chain::limits::MAX_MEMORY_PLOT;
 use rumormill_node::chain::{KeyPair, NodeId, PlotSource};
 use rumormill_node::net::{NodeBuilder, NodeClient, StartError, Upnp, Workers};
-use rumormill_node::proto::{Config, ProtocolFactories};
+use rumormill_node::proto::{Config, NodeEvent, ProtocolFactories};
 use rumormill_node::store::limits::CHAIN_FILE;
 use rumormill_node::store::plot_file::{self, PlotFile};
 use rumormill_scenario::class::{Follower, Instruction, Reporter};
 use rumormill_scenario::run::{DeletionWatch, OwnFaults};
-use rumormill_scenario::state::model::{Abilities, HostCommand};
+use rumormill_scenario::state::model::{Capability, HostCommand};
 use rumormill_scenario::{NodeClients, system_time};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -33,6 +34,8 @@ pub(super) struct RunningNode {
     pub rpc: Option<RpcServer>,
     /// From its own dashboard.
     pub commands: UnboundedReceiver<HostCommand>,
+    /// The node's reports of its bans and its mining.
+    pub changes: UnboundedReceiver<NodeEvent>,
     /// From the dashboard of the class that it has joined.
     pub instructions: UnboundedReceiver<Instruction>,
     /// Carries out the orders among them.
@@ -58,7 +61,8 @@ pub(super) async fn start(
     let config = complete_config(plan, id, plot.as_ref(), protocols.situation);
     let follower = Follower::new(config.mining);
     let keys = home.keys.clone();
-    let builder = builder(plan, home, plot).config(config).listen(listen).event_sink(0, session.sink(plan, &id));
+    let (sink, changes) = tap_changes(session.sink(plan, &id));
+    let builder = builder(plan, home, plot).config(config).listen(listen).event_sink(0, sink);
     let builder = with_protocols(builder, plan, protocols.factories, keys);
     let (builder, instructions) = with_class(builder, plan, session);
     let node = builder.spawn().await.map_err(|error| start_error(&error))?;
@@ -79,10 +83,9 @@ pub(super) async fn start(
     let (sender, commands) = unbounded_channel();
     // The node may have stopped already.
     let on_command = move |command| drop(sender.send(command));
-    let abilities = Abilities { faults: true, peers: true, traffic: true, ..Abilities::default() };
-    session.shared.show(&plan.session, abilities, on_command, shutdown.clone())?;
+    session.shared.show(&plan.session, plan.host(), on_command, shutdown.clone())?;
 
-    Ok(RunningNode { node, rpc, commands, instructions, follower })
+    Ok(RunningNode { node, rpc, commands, changes, instructions, follower })
 }
 
 /// Opens the plot file, if the node mines with one.
@@ -160,7 +163,7 @@ fn with_protocols(builder: NodeBuilder, plan: &StartPlan<'_>, mut factories: Pro
     if plan.session.shows_messages() {
         factories = factories.traced();
     }
-    let can_misbehave = plan.is_in_lab && plan.session.has_dashboard();
+    let can_misbehave = plan.host().can(Capability::Misbehavior) && plan.session.has_dashboard();
     match factories.behavior(can_misbehave.then(|| OwnFaults::behavior(keys))) {
         Some(behavior) => builder.behavior(behavior),
         None => builder,

@@ -2,6 +2,8 @@
 
 mod class;
 #[cfg(feature = "rpc")]
+mod hosts;
+#[cfg(feature = "rpc")]
 mod late;
 
 use crate::session::{LiveRun, RunClock};

@@ -2,22 +2,13 @@
 
 use super::App;
 use crate::keys::{Gesture, Input};
-use crate::state::host::Host;
-use rumormill_scenario::state::model::{HostCommand, RunCommand, Snapshot, UserCommand};
+use rumormill_scenario::state::model::{CommandSet, Host, HostCommand, HostKind, RunCommand, Snapshot, UserCommand};
 use std::sync::Arc;
-
-/// A program that takes a [`RunCommand`].
-pub(crate) const RUN_COMMAND_HOST: Host =
-    Host { takes: |command| command.clone().into_run_command(0).is_some(), keeps_time: true };
-
-/// A program that takes only a [`UserCommand`]. It may never call [`App::animate`].
-pub(crate) const USER_COMMAND_HOST: Host =
-    Host { takes: |command| command.clone().into_user_command(0).is_some(), keeps_time: false };
 
 /// What a program that takes a [`RunCommand`] gets for a command, while this snapshot is shown.
 pub(crate) fn to_run_command(command: HostCommand, shown: &Snapshot) -> Option<RunCommand> {
     // It has to pass a `UserCommand` on to a class.
-    if shown.ranking.is_some() {
+    if Host::deduced_from(shown).kind == HostKind::Class {
         return command.into_user_command(shown.next_index()).map(RunCommand::User);
     }
     command.into_run_command(shown.next_index())
@@ -26,7 +17,7 @@ pub(crate) fn to_run_command(command: HostCommand, shown: &Snapshot) -> Option<R
 impl App {
     /// Handles whatever the user does. Returns the command that the run has to carry out, if any.
     pub fn respond(&mut self, gesture: &Gesture) -> Option<RunCommand> {
-        self.set_host(RUN_COMMAND_HOST);
+        self.set_command_set(CommandSet::Extended);
         to_run_command(self.command_for(gesture)?, self.shown())
     }
 
@@ -61,7 +52,7 @@ impl App {
     }
 
     fn user_command_for(&mut self, gesture: &Gesture) -> Option<UserCommand> {
-        self.set_host(USER_COMMAND_HOST);
+        self.set_command_set(CommandSet::Basic);
         self.command_for(gesture)?.into_user_command(self.shown().next_index())
     }
 }

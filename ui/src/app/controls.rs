@@ -65,15 +65,14 @@ impl App {
     }
 
     fn applicable(&self) -> impl Iterator<Item = Action> {
-        let snapshot = &*self.ui.snapshot;
         let mode = self.page_mode();
         let is_on_stage = self.is_on_stage();
 
         // The buttons of a story are beside its note, whatever the dashboard shows.
         let has_story = mode != InputMode::Stage && self.ui.has_steps();
         let story = has_story.then_some([Action::PreviousStep, Action::NextStep, Action::Autoplay]);
-        self.keys.enabled(mode, snapshot).chain(story.into_iter().flatten()).filter(move |action| match *action {
-            Action::Show(view) => view.applies_to(snapshot) && mode != InputMode::View(view),
+        self.keys.enabled(mode, self.ui.key_context()).chain(story.into_iter().flatten()).filter(move |action| match *action {
+            Action::Show(view) => view.applies_to(&self.ui) && mode != InputMode::View(view),
             Action::Stage | Action::Topology | Action::NextView => !is_on_stage,
             Action::Undo | Action::Presets => has_use(&self.ui, *action),
             _ => true,

@@ -7,7 +7,7 @@ use crate::input::outcome::Outcome;
 use crate::input::popup::PopUp;
 use crate::keys::{Action, CONTROL_C, Input, InputMode, Key, KeyCode};
 use crate::state::Switching;
-use rumormill_scenario::state::model::HostCommand;
+use rumormill_scenario::state::model::{CommandSet, HostCommand};
 
 impl App {
     /// Whether a key requests to suspend the process (Ctrl-Z).
@@ -18,7 +18,7 @@ impl App {
     /// Whether a key has an action that the terminal carries out, even in a text field.
     pub(crate) fn is_for_terminal(&self, input: &Input, action: Action) -> bool {
         let Input::Key(key) = input else { return false };
-        !self.is_text(*key) && self.keys.lookup(*key, InputMode::Help, &self.ui.snapshot) == Some(action)
+        !self.is_text(*key) && self.keys.lookup(*key, InputMode::Help, self.ui.key_context()) == Some(action)
     }
 
     fn is_text(&self, key: Key) -> bool {
@@ -39,7 +39,7 @@ impl App {
         }
 
         if !self.is_text(key)
-            && let Some(action) = self.keys.lookup(key, mode, &self.ui.snapshot)
+            && let Some(action) = self.keys.lookup(key, mode, self.ui.key_context())
         {
             return match action {
                 Action::Quit if key != CONTROL_C && self.is_covered() => self.act(Action::Back),
@@ -50,7 +50,7 @@ impl App {
 
         self.notices.dismiss();
         if !mode.takes_text() {
-            self.notices.message = self.keys.unavailable(key, mode, &self.ui.snapshot);
+            self.notices.message = self.keys.unavailable(key, mode, self.ui.key_context());
         }
         self.type_char(key.character()?)
     }
@@ -78,7 +78,9 @@ impl App {
 
     /// Without time, a slide would stay unread forever.
     fn is_meant_for_previous_slide(&self, action: Action) -> bool {
-        action == Action::NextStep && self.playback.has_unread_slide() && self.ui.host.keeps_time
+        // The programs of the first releases may never say that time has passed.
+        let keeps_time = self.ui.host.commands != CommandSet::Basic;
+        action == Action::NextStep && self.playback.has_unread_slide() && keeps_time
     }
 
     fn type_char(&mut self, character: char) -> Option<HostCommand> {

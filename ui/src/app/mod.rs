@@ -27,7 +27,6 @@ use crate::input::popup::PopUp;
 use crate::keys::KeyMap;
 use crate::picker::Picker;
 use crate::stage::StageState;
-use crate::state::host::Host;
 use crate::state::location::{Overlay, Screen};
 use crate::state::{Hit, Switching, UiState};
 use crate::style::glyphs::Glyphs;
@@ -44,7 +43,7 @@ use notices::Notices;
 use options::Options;
 use ratatui::layout::Rect;
 use rumormill_scenario::preset::gallery::Choice;
-use rumormill_scenario::state::model::{HostCommand, HostStatus, RunSnapshot, Snapshot};
+use rumormill_scenario::state::model::{CommandSet, HostCommand, HostStatus, PlaybackRequest, RunSnapshot, Snapshot};
 use std::sync::Arc;
 use std::time::Duration;
 use story::Story;
@@ -104,8 +103,8 @@ impl App {
         self.picker = (switching == Switching::BeforeFirstRun).then(|| Picker::new(&self.ui));
     }
 
-    pub(crate) const fn set_host(&mut self, host: Host) {
-        self.ui.host = host;
+    pub(crate) const fn set_command_set(&mut self, commands: CommandSet) {
+        self.ui.host.commands = commands;
     }
 
     /// What the user has picked in place of this run.
@@ -186,7 +185,7 @@ impl App {
         self.apply(failures::open_view(&self.ui));
         self.pages.view(&self.ui).show_failure(&mut self.ui);
         self.playback.set_frozen(halt == failures::Halt::Screen);
-        self.notices.replace_all(halt.message(&self.ui.snapshot, &self.keys, self.glyphs.set));
+        self.notices.replace_all(halt.message(&self.ui, &self.keys, self.glyphs.set));
     }
 
     /// Whether a pop-up, the picker or a text input is open.
@@ -210,7 +209,7 @@ impl App {
         }
 
         let Some(outcome) = self.playback.advance_autoplay(&mut self.ui, by) else { return false };
-        if let Some(HostCommand::Slide(slide)) = self.apply(outcome) {
+        if let Some(HostCommand::Playback(PlaybackRequest::Slide(slide))) = self.apply(outcome) {
             self.due_slide = Some(slide);
         }
         true
@@ -244,7 +243,8 @@ impl App {
     /// The command that autoplay has for the run, once. Ask for it after [`animate`](Self::animate).
     #[doc(hidden)]
     pub fn due_command(&mut self) -> Option<HostCommand> {
-        self.due_slide.take().map(HostCommand::Slide)
+        let slide = self.due_slide.take()?;
+        Some(HostCommand::Playback(PlaybackRequest::Slide(slide)))
     }
 
     /// What is on the screen, which may be an earlier moment of the run.

@@ -21,7 +21,9 @@ impl App {
         self.focus_at(position);
         match self.hit_at(position, |_| true)? {
             // The frame can be older than a pop-up, as after the first half of a double click.
-            Hit::Action(action) if self.keys.enabled(self.input_mode(), &self.ui.snapshot).any(|enabled| enabled == action) => {
+            Hit::Action(action)
+                if self.keys.enabled(self.input_mode(), self.ui.key_context()).any(|enabled| enabled == action) =>
+            {
                 return self.act(action);
             }
             _ if self.popup.is_some() => {}
@@ -78,7 +80,7 @@ impl App {
 
     /// Selects the node, link or peer under the mouse, and opens its menu.
     pub(super) fn right_click(&mut self, position: (u16, u16)) -> Option<HostCommand> {
-        let has_menu = self.keys.enabled(self.input_mode(), &self.ui.snapshot).any(|action| action == Action::Menu);
+        let has_menu = self.keys.enabled(self.input_mode(), self.ui.key_context()).any(|action| action == Action::Menu);
         if self.is_asking() || !has_menu {
             return None;
         }

@@ -3,7 +3,7 @@
 //! Their time is counted in snapshots, of which there are four a second, regardless of the run's speed.
 
 use crate::state::UiState;
-use rumormill_scenario::state::model::{Answer, HostCommand, Snapshot, answer_text};
+use rumormill_scenario::state::model::{Answer, HostCommand, PlaybackRequest, Snapshot, answer_text};
 
 /// For a notice and for the meaning of the selection: six seconds.
 const NOTICE_SNAPSHOTS: u8 = 24;
@@ -86,11 +86,11 @@ impl Notices {
 
     /// A replay or another program answers only with a notice. One about the pace isn't worth the line.
     pub(super) fn await_result(&mut self, command: &HostCommand) {
-        use HostCommand::{Slide, Speed, TogglePause};
+        use PlaybackRequest::{Slide, Speed, TogglePause};
         if self.answer.take().is_some() {
             self.notice_left = 0;
         }
-        self.awaits_notice = !matches!(command, TogglePause | Speed(_) | Slide(_));
+        self.awaits_notice = !matches!(command, HostCommand::Playback(TogglePause | Speed(_) | Slide(_)));
     }
 
     pub(super) const fn withdraw_notice(&mut self) {

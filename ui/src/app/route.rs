@@ -20,7 +20,7 @@ use crate::stage;
 use crate::state::location::{Location, Overlay, Screen};
 use crate::state::{Switching, UiState};
 use crate::view_id::ViewId;
-use rumormill_scenario::state::model::HostCommand;
+use rumormill_scenario::state::model::{HostCommand, PlaybackRequest};
 
 impl App {
     /// Handles whatever the user does. Returns the command that the run has to carry out, if any.
@@ -61,7 +61,7 @@ impl App {
         } else if let Some(mode) = self.typing.mode() {
             mode
         } else if self.ui.location.shows(Overlay::Problems) {
-            InputMode::View(problems::home(&self.ui.snapshot))
+            InputMode::View(problems::home(&self.ui))
         } else {
             self.stage.text_mode(&self.ui).unwrap_or_else(|| self.page_mode())
         }
@@ -138,7 +138,7 @@ impl App {
             Handler::Menu => {
                 // The Faults view has no selected node.
                 if ui.view() == ViewId::Faults {
-                    pages.open(Screen::View(problems::home(&ui.snapshot)), ui);
+                    pages.open(Screen::View(problems::home(ui)), ui);
                 }
                 pages.menu = Menu::new(ui);
                 ui.location.cover(Overlay::Menu);
@@ -162,7 +162,7 @@ impl App {
 
     fn close_picker(&mut self) -> Outcome {
         if self.ui.switching == Switching::BeforeFirstRun {
-            return Outcome::Send(HostCommand::Quit);
+            return Outcome::Send(HostCommand::Playback(PlaybackRequest::Quit));
         }
         self.picker = None;
         Outcome::Nothing
@@ -180,7 +180,7 @@ impl App {
             Purpose::Subject => {
                 let selected = self.pages.problems.selected(&self.ui).cloned();
                 self.ui.location.pop();
-                self.apply(Outcome::open_view(problems::home(&self.ui.snapshot)));
+                self.apply(Outcome::open_view(problems::home(&self.ui)));
                 Outcome::Perform(problems::select_subject(selected.as_ref(), action, &mut self.ui))
             }
         }

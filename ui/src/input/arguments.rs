@@ -6,7 +6,7 @@ use crate::state::UiState;
 use crate::state::peer_rows::PeerRow;
 use rumormill_scenario::preset::Fault;
 use rumormill_scenario::state::address_name;
-use rumormill_scenario::state::model::{HostCommand, Peer};
+use rumormill_scenario::state::model::{HostCommand, HostKind, Peer};
 use rumormill_scenario::values::parse_node_range;
 use rumormill_scenario::values::{self, LinkChange};
 use std::net::{Ipv4Addr, SocketAddr};
@@ -187,7 +187,7 @@ fn is_address(text: &str, address: &str) -> bool {
 
 pub(super) fn find_node(text: &str, ui: &UiState) -> Option<u32> {
     let nodes = &ui.snapshot.nodes;
-    let is_single = ui.snapshot.is_single();
+    let is_single = ui.is_single();
     let named = nodes.iter().find(|node| is_name(text, &node.name) || is_single && text == "you");
 
     // Nodes behind tunnels can all have the same address. On a single node's dashboard, a bare port means a peer.
@@ -200,7 +200,7 @@ pub(super) fn find_node(text: &str, ui: &UiState) -> Option<u32> {
 /// What a node can dial for the name of another node, or of one of its present or former peers. A cluster knows its own names.
 pub(crate) fn find_address(text: &str, ui: &UiState) -> Option<String> {
     if let Some(node) = ui.snapshot.nodes.iter().find(|node| node.name.eq_ignore_ascii_case(text)) {
-        return Some(if ui.snapshot.seed.is_some() { &node.name } else { node.address_or_name() }.to_owned());
+        return Some(if ui.host.kind == HostKind::Cluster { &node.name } else { node.address_or_name() }.to_owned());
     }
     let row = PeerRow::all(ui.selected_node()?).into_iter().find(|row| row.name().eq_ignore_ascii_case(text))?;
     row.address().map(str::to_owned)

@@ -7,7 +7,8 @@ use super::payment::{self, find_by_port, find_receiver, parse_coins};
 use super::rumor;
 use crate::canvas::layout;
 use crate::canvas::line_writer::width;
-use crate::keys::{Action, Requires};
+use crate::keys::Action;
+use crate::keys::Requires::{self, Can};
 use crate::state::input_line::InputLine;
 use crate::state::location::Screen;
 use crate::state::{RenderContext, UiState};
@@ -16,7 +17,10 @@ use ratatui::layout::Rect;
 use rumormill_scenario::limits::{DEFAULT_FEE, DEFAULT_MISCONDUCT, MAX_MINED_BLOCKS};
 use rumormill_scenario::preset::{DoubleSpend, Fault};
 use rumormill_scenario::read_fault;
-use rumormill_scenario::state::model::{ChainBlock, ClassTopology, HostCommand, Misconduct};
+use rumormill_scenario::state::model::{
+    Capability, ChainBlock, ClassTopology, FaultRequest, HostCommand, Misconduct, NodeRequest, PlaybackRequest, RunRequest,
+    UndoTarget,
+};
 use rumormill_scenario::values::{self, LinkChange, Selection, format};
 use strum::VariantArray;
 
@@ -46,24 +50,24 @@ fn send(command: HostCommand) -> Result<Outcome, String> {
 
 /// Without a node, a command applies to the selected one.
 const COMMANDS: &[Command] = &[
-    command("kill", "[NODE] [TIME]", Requires::Cluster, "kills a node like kill -9", |arguments| {
+    command("kill", "[NODE] [TIME]", Can(Capability::ClusterFaults), "kills a node like kill -9", |arguments| {
         let node = arguments.node();
         send(HostCommand::inject(Fault::Kill(node.into()), arguments.duration(NODE_FAULT)))
     }),
-    command("restart", "[NODE]", Requires::Cluster, "restarts a node", |arguments| {
+    command("restart", "[NODE]", Can(Capability::ClusterFaults), "restarts a node", |arguments| {
         send(HostCommand::inject(Fault::Restart(arguments.node().into()), None))
     }),
-    command("pause-node", "[NODE] [TIME]", Requires::Network, "pauses a node, or resumes it", |arguments| {
+    command("pause-node", "[NODE] [TIME]", Can(Capability::NetworkFaults), "pauses a node, or resumes it", |arguments| {
         let node = arguments.node();
         if fault_keys::active_pause(arguments.ui, node) {
-            return send(HostCommand::Resume(node));
+            return send(HostCommand::undo(UndoTarget::Pause(node)));
         }
         send(HostCommand::inject(Fault::Pause(node.into()), arguments.duration(NODE_FAULT)))
     }),
     command(
         "partition",
         "NODE... [TIME]",
-        Requires::Network,
+        Can(Capability::NetworkFaults),
         "cuts nodes off from all others, as in partition n0..n3",
         |arguments| {
             let group = arguments.nodes();
@@ -73,30 +77,50 @@ const COMMANDS: &[Command] = &[
             }
         },
     ),
-    command("cut", "[NODE] [NODE] [TIME]", Requires::Network, "cuts a link, or all links of a node", |arguments| {
+    command("cut", "[NODE] [NODE] [TIME]", Can(Capability::NetworkFaults), "cuts a link, or all links of a node", |arguments| {
         arguments.link(|_| Ok(LinkChange::cut()))
     }),
-    command("latency", "[NODE] [NODE] DELAY [TIME]", Requires::Faults, "delays links, as in latency n0 200ms", |arguments| {
-        arguments.link(|rest| {
-            rest.take(Kind::Duration, parse_duration)
-                .map(LinkChange::latency)
-                .ok_or("latency needs a delay, as in latency n0 200ms")
-        })
-    }),
-    command("loss", "[NODE] [NODE] PERCENT [TIME]", Requires::Faults, "drops packets, as in loss n0 n1 20%", |arguments| {
-        arguments.link(|rest| {
-            rest.take(Kind::Share, parse_percent).map(LinkChange::loss).ok_or("loss needs a share, as in loss n0 20%")
-        })
-    }),
-    command("bandwidth", "[NODE] [NODE] RATE [TIME]", Requires::Faults, "limits links, as in bandwidth n0 50KB", |arguments| {
-        arguments.link(|rest| {
-            rest.take(Kind::Rate, parse_rate).map(LinkChange::bandwidth).ok_or("bandwidth needs a rate, as in bandwidth n0 50KB")
-        })
-    }),
+    command(
+        "latency",
+        "[NODE] [NODE] DELAY [TIME]",
+        Can(Capability::Faults),
+        "delays links, as in latency n0 200ms",
+        |arguments| {
+            arguments.link(|rest| {
+                rest.take(Kind::Duration, parse_duration)
+                    .map(LinkChange::latency)
+                    .ok_or("latency needs a delay, as in latency n0 200ms")
+            })
+        },
+    ),
+    command(
+        "loss",
+        "[NODE] [NODE] PERCENT [TIME]",
+        Can(Capability::Faults),
+        "drops packets, as in loss n0 n1 20%",
+        |arguments| {
+            arguments.link(|rest| {
+                rest.take(Kind::Share, parse_percent).map(LinkChange::loss).ok_or("loss needs a share, as in loss n0 20%")
+            })
+        },
+    ),
+    command(
+        "bandwidth",
+        "[NODE] [NODE] RATE [TIME]",
+        Can(Capability::Faults),
+        "limits links, as in bandwidth n0 50KB",
+        |arguments| {
+            arguments.link(|rest| {
+                rest.take(Kind::Rate, parse_rate)
+                    .map(LinkChange::bandwidth)
+                    .ok_or("bandwidth needs a rate, as in bandwidth n0 50KB")
+            })
+        },
+    ),
     command(
         "fault",
         "KEY=VALUE...",
-        Requires::Network,
+        Can(Capability::NetworkFaults),
         "injects any fault of a preset, as in fault disk_full=n3 for=20s",
         |arguments| {
             let text = std::mem::take(&mut arguments.words).join(" ");
@@ -104,22 +128,22 @@ const COMMANDS: &[Command] = &[
             send(HostCommand::inject(fault.kind, fault.duration))
         },
     ),
-    command("add", "[NODE...]", Requires::Cluster, "adds a node with links to these nodes", |arguments| {
+    command("add", "[NODE...]", Can(Capability::ClusterFaults), "adds a node with links to these nodes", |arguments| {
         let peers = Some(arguments.nodes()).filter(|peers| !peers.is_empty()).unwrap_or_else(|| vec![arguments.ui.node]);
-        send(HostCommand::Add { node: None, to: Selection::of_nodes(peers), bandwidth: None })
+        send(HostCommand::Fault(FaultRequest::Add { node: None, to: Selection::of_nodes(peers), bandwidth: None }))
     }),
-    command("remove", "[NODE]", Requires::Cluster, "removes a node from the run", |arguments| {
+    command("remove", "[NODE]", Can(Capability::ClusterFaults), "removes a node from the run", |arguments| {
         send(HostCommand::inject(Fault::Remove(arguments.node().into()), None))
     }),
-    command("link", "[NODE] NODE", Requires::Cluster, "links two nodes", |arguments| {
+    command("link", "[NODE] NODE", Can(Capability::ClusterFaults), "links two nodes", |arguments| {
         let (from, to) = arguments.pair().ok_or("link needs another node, as in link n0 n5")?;
         send(HostCommand::inject(Fault::Connect { from, to }, None))
     }),
-    command("unlink", "[NODE] NODE", Requires::Cluster, "removes the link between two nodes", |arguments| {
+    command("unlink", "[NODE] NODE", Can(Capability::ClusterFaults), "removes the link between two nodes", |arguments| {
         let (from, to) = arguments.pair().ok_or("unlink needs another node, as in unlink n0 n1")?;
         send(HostCommand::inject(Fault::Unlink { from, to }, None))
     }),
-    command("power", "[NODE] PERCENT", Requires::Cluster, "gives a node a share of the hash power", |arguments| {
+    command("power", "[NODE] PERCENT", Can(Capability::ClusterFaults), "gives a node a share of the hash power", |arguments| {
         let node = arguments.node();
         let share = arguments.take(Kind::Share, |text, _| values::parse_share(text).filter(|_| text.ends_with('%')));
         send(HostCommand::inject(Fault::HashPower { share: share.ok_or("power needs a share, as in power n3 40%")?, node }, None))
@@ -127,78 +151,103 @@ const COMMANDS: &[Command] = &[
     command(
         "double-spend",
         "[NODE] VICTIM [CONFIRMATIONS]",
-        Requires::Cluster,
+        Can(Capability::ClusterFaults),
         "has a miner pay and take it back",
         |arguments| {
             let (attacker, victim) = arguments.pair().ok_or("double-spend needs a victim, as in double-spend n3 n0 2")?;
             let mut attempt = DoubleSpend::against(victim);
             attempt.confirmations = arguments.take(Kind::Number, |text, _| text.parse().ok()).unwrap_or(attempt.confirmations);
-            send(HostCommand::DoubleSpend { attacker, attempt, share: None })
+            send(HostCommand::Fault(FaultRequest::DoubleSpend { attacker, attempt, share: None }))
         },
     ),
     command(
         "misbehave",
         "[NODE] HOW [TIME]",
-        Requires::LocalFaults,
+        Can(Capability::Misbehavior),
         "has a node break the rules, as in misbehave n3 spam",
         |arguments| {
             let how = arguments.take(Kind::Word, |text, _| text.parse().ok());
             let node = arguments.node();
             let duration = arguments.duration(None).unwrap_or(DEFAULT_MISCONDUCT);
             let how = how.ok_or_else(|| format!("misbehave needs one of {}", words_of("misbehave").join(", ")))?;
-            send(HostCommand::Misbehave { node, how, duration })
+            send(HostCommand::Fault(FaultRequest::Misbehave { node, how, duration }))
         },
     ),
-    command("behave", "[NODE]", Requires::LocalFaults, "ends a node's misbehavior; a cluster pardons it", |arguments| {
-        send(HostCommand::Behave(arguments.node()))
+    command("behave", "[NODE]", Can(Capability::Misbehavior), "ends a node's misbehavior; a cluster pardons it", |arguments| {
+        send(HostCommand::undo(UndoTarget::Misbehavior(arguments.node())))
     }),
-    command("mining", "[NODE|all] on|off", Requires::Miners, "starts or stops mining, as in mining all off", |arguments| {
-        let is_on = arguments.take(Kind::Word, |text, _| ["off", "on"].iter().position(|word| *word == text)).map(|on| on == 1);
-        let node = if arguments.take_word("all") { None } else { Some(arguments.node()) };
-        send(HostCommand::Mining { node, is_on: is_on.ok_or("mining needs on or off, as in mining n3 off")?, rate: None })
-    }),
-    command("undo", "[FAULT]", Requires::Faults, "undoes your last action, or the fault with a number", |arguments| {
+    command(
+        "mining",
+        "[NODE|all] on|off",
+        Can(Capability::Mining),
+        "starts or stops mining, as in mining all off",
+        |arguments| {
+            let is_on =
+                arguments.take(Kind::Word, |text, _| ["off", "on"].iter().position(|word| *word == text)).map(|on| on == 1);
+            let node = if arguments.take_word("all") { None } else { Some(arguments.node()) };
+            let is_on = is_on.ok_or("mining needs on or off, as in mining n3 off")?;
+            send(match node {
+                Some(node) => HostCommand::Node(node, NodeRequest::Mining { is_on }),
+                None => HostCommand::Run(RunRequest::AllMining { is_on }),
+            })
+        },
+    ),
+    command("undo", "[FAULT]", Can(Capability::Faults), "undoes your last action, or the fault with a number", |arguments| {
         match arguments.take(Kind::Number, |text, _| text.trim_start_matches('#').parse().ok()) {
             None => send(arguments.ui.undo_command()),
-            number => send(HostCommand::Undo(number)),
+            number => send(HostCommand::undo(UndoTarget::Fault(number))),
         }
     }),
-    command("clear", "", Requires::Faults, "undoes all faults", |_| send(HostCommand::ClearFaults)),
-    command("save", "[NAME]", Requires::Cluster, "saves your changes as a preset", |arguments| match arguments.words[..] {
-        [] => send(HostCommand::SavePreset(None)),
-        _ => send(HostCommand::SavePreset(Some(std::mem::take(&mut arguments.words).join(" ")))),
+    command("clear", "", Can(Capability::Faults), "undoes all faults", |_| send(HostCommand::undo(UndoTarget::AllFaults))),
+    command("save", "[NAME]", Can(Capability::ClusterFaults), "saves your changes as a preset", |arguments| {
+        match arguments.words[..] {
+            [] => send(HostCommand::Run(RunRequest::SavePreset(None))),
+            _ => send(HostCommand::Run(RunRequest::SavePreset(Some(std::mem::take(&mut arguments.words).join(" "))))),
+        }
     }),
-    command("connect", "[NODE] ADDRESS", Requires::Peers, "connects a node to an address", |arguments| {
+    command("connect", "[NODE] ADDRESS", Can(Capability::NodeRequests), "connects a node to an address", |arguments| {
         let address = arguments.address("connect")?;
-        send(HostCommand::Connect { node: arguments.node(), address })
+        send(HostCommand::Node(arguments.node(), NodeRequest::Connect { address }))
     }),
-    command("forget", "[NODE] ADDRESS", Requires::Peers, "removes an address from the address book of a node", |arguments| {
-        let address = arguments.address("forget")?;
-        send(HostCommand::Forget { node: arguments.node(), address })
-    }),
+    command(
+        "forget",
+        "[NODE] ADDRESS",
+        Can(Capability::NodeRequests),
+        "removes an address from the address book of a node",
+        |arguments| {
+            let address = arguments.address("forget")?;
+            send(HostCommand::Node(arguments.node(), NodeRequest::Forget { address }))
+        },
+    ),
     command(
         "topology",
         "NAME",
-        Requires::Members,
+        Can(Capability::Topology),
         "links the members of a class: free, line, ring, star, mesh or random",
         |arguments| {
             let topology = arguments.take(Kind::Topology, |text, _| text.parse().ok());
             let topology = topology.ok_or_else(|| format!("topology needs one of {}", ClassTopology::NAMES.join(", ")))?;
-            send(HostCommand::Topology(topology))
+            send(HostCommand::Run(RunRequest::Topology(topology)))
         },
     ),
-    command("mine", "[NODE] [BLOCKS]", Requires::Peers, "has a node mine blocks now, as in mine 3", |arguments| {
+    command("mine", "[NODE] [BLOCKS]", Can(Capability::NodeRequests), "has a node mine blocks now, as in mine 3", |arguments| {
         let blocks = arguments.take(Kind::Number, |text, _| text.parse().ok()).unwrap_or(1);
         if !(1..=MAX_MINED_BLOCKS).contains(&blocks) {
             return Err(format!("mine takes 1 to {MAX_MINED_BLOCKS} blocks"));
         }
-        send(HostCommand::Mine { node: arguments.node(), blocks })
+        send(HostCommand::Node(arguments.node(), NodeRequest::Mine { blocks }))
     }),
-    command("publish", "[NODE] [TEXT]", Requires::Peers, "spreads a rumor, or without text a test message", rumor::parse),
+    command(
+        "publish",
+        "[NODE] [TEXT]",
+        Can(Capability::NodeRequests),
+        "spreads a rumor, or without text a test message",
+        rumor::parse,
+    ),
     command(
         "pay",
         "[NODE] TO COINS [FEE]",
-        Requires::Peers,
+        Can(Capability::NodeRequests),
         "pays from the account of a node, as in pay n3 12.50",
         |arguments| {
             // The start of an id can look like an amount. So can a port, which is the receiver if no other word can be.
@@ -223,19 +272,25 @@ const COMMANDS: &[Command] = &[
             payment::pay(arguments.ui, arguments.node(), receiver, amount, fee.unwrap_or(DEFAULT_FEE))
         },
     ),
-    command("disconnect", "PEER", Requires::Peers, "closes the connection with a peer of the selected node", |arguments| {
+    command(
+        "disconnect",
+        "PEER",
+        Can(Capability::NodeRequests),
+        "closes the connection with a peer of the selected node",
+        |arguments| {
+            let (id, name) = arguments.peer()?;
+            send(HostCommand::Node(arguments.ui.node, NodeRequest::Disconnect { id, name }))
+        },
+    ),
+    command("ban", "PEER [TIME]", Can(Capability::NodeRequests), "bans a peer of the selected node", |arguments| {
         let (id, name) = arguments.peer()?;
-        send(HostCommand::Disconnect { node: arguments.ui.node, id, name })
+        send(HostCommand::Node(arguments.ui.node, NodeRequest::Ban { id, name, duration: arguments.duration(None) }))
     }),
-    command("ban", "PEER [TIME]", Requires::Peers, "bans a peer of the selected node", |arguments| {
-        let (id, name) = arguments.peer()?;
-        send(HostCommand::Ban { node: arguments.ui.node, id, name, duration: arguments.duration(None) })
-    }),
-    command("unban", "BANNED", Requires::Peers, "lifts a ban of the selected node", |arguments| {
+    command("unban", "BANNED", Can(Capability::NodeRequests), "lifts a ban of the selected node", |arguments| {
         let (id, name) = arguments.ban()?;
-        send(HostCommand::Unban { node: arguments.ui.node, id, name })
+        send(HostCommand::Node(arguments.ui.node, NodeRequest::Unban { id, name }))
     }),
-    command("pause", "", Requires::Pause, "pauses or resumes the run", |_| Ok(Outcome::Perform(Action::Pause))),
+    command("pause", "", Can(Capability::Pause), "pauses or resumes the run", |_| Ok(Outcome::Perform(Action::Pause))),
     command("freeze", "", Requires::Nothing, "freezes or unfreezes the screen", |_| Ok(Outcome::Perform(Action::Freeze))),
     command("help", "", Requires::Nothing, "shows all keys", |_| Ok(Outcome::Perform(Action::Help))),
     command("quit", "", Requires::Nothing, "ends the run", |_| Ok(Outcome::Perform(Action::Quit))),
@@ -266,7 +321,7 @@ fn words_of(command: &str) -> Vec<&'static str> {
 /// The command that the user probably meant by an unknown word.
 fn meant_command(word: &str, ui: &UiState) -> Option<&'static Command> {
     let (_, name) = OTHER_NAMES.iter().find(|(other, _)| *other == word)?;
-    COMMANDS.iter().find(|command| command.name == *name && command.requires.is_met(&ui.snapshot))
+    COMMANDS.iter().find(|command| command.name == *name && command.requires.is_met(ui.key_context()))
 }
 
 /// A block by its height or the start of its id, the newest one first.
@@ -295,8 +350,8 @@ pub(crate) fn run(text: &str, ui: &mut UiState) -> Result<Outcome, String> {
     let Some(first) = words.next() else { return Ok(Outcome::Nothing) };
     let words: Vec<&str> = words.collect();
     if let Some(command) = COMMANDS.iter().find(|command| command.name == first) {
-        if !command.requires.is_met(&ui.snapshot) {
-            return Err(format!("{first} is not available in this run: {}", command.requires.reason(&ui.snapshot)));
+        if !command.requires.is_met(ui.key_context()) {
+            return Err(format!("{first} is not available in this run: {}", command.requires.reason(ui.key_context())));
         }
         let mut arguments = Arguments::new(words, ui);
         let effect = (command.parse)(&mut arguments);
@@ -326,7 +381,7 @@ pub(crate) fn run(text: &str, ui: &mut UiState) -> Result<Outcome, String> {
         return open(view);
     }
     if let (Some(at), Some(_)) = (values::parse_moment(first), &ui.snapshot.recording) {
-        return send(HostCommand::Seek(at));
+        return send(HostCommand::Playback(PlaybackRequest::Seek(at)));
     }
     if let Some(node) = find_node(first, ui) {
         ui.select_node(node);
@@ -371,7 +426,7 @@ fn candidates(text: &str, ui: &UiState) -> Vec<Candidate> {
         let names = fixed.map(|word| (format!("{before}{word}"), String::new())).chain(names).chain(bans).chain(absent);
         return names.take(MAX_CANDIDATES - 1).chain(usage).collect();
     }
-    let commands = COMMANDS.iter().filter(|command| command.requires.is_met(&ui.snapshot) && starts(command.name));
+    let commands = COMMANDS.iter().filter(|command| command.requires.is_met(ui.key_context()) && starts(command.name));
     let commands = commands.chain(meant_command(word, ui));
     let commands = commands.map(|command| match command.arguments {
         "" => (command.name.to_owned(), command.help.to_owned()),
@@ -512,13 +567,23 @@ mod tests {
         assert_eq!(sent("latency n5 n6 200ms 1m"), link(LinkChange::latency(Duration::from_millis(200)), minute));
         assert_eq!(sent("loss n5 n6 2.5%"), link(LinkChange::loss(25_000), LINK_FAULT));
         assert_eq!(sent("bandwidth 1.5MB/s n5 n6"), link(LinkChange::bandwidth(1_500_000), LINK_FAULT));
-        assert_eq!(sent("undo #2"), HostCommand::Undo(Some(2)));
-        assert_eq!(run("undo", &mut ui()), send(HostCommand::UndoLatest(None)));
-        assert_eq!(sent("connect n2 127.0.0.1:8081"), HostCommand::Connect { node: 2, address: "127.0.0.1:8081".into() });
-        assert_eq!(sent("forget n2 8081"), HostCommand::Forget { node: 2, address: "8081".into() });
-        assert!(matches!(sent("pay n1 n2 12.50"), HostCommand::Pay { node: 1, amount: 1_250, to, .. } if to.len() == 64));
-        assert!(matches!(sent(&format!("pay {} 3", "ab".repeat(32))), HostCommand::Pay { node: 0, amount: 300, .. }));
-        assert!(matches!(sent("ban n1 10m"), HostCommand::Ban { node: 0, duration: Some(_), id, .. } if id.len() == 64));
+        assert_eq!(sent("undo #2"), HostCommand::undo(UndoTarget::Fault(Some(2))));
+        assert_eq!(run("undo", &mut ui()), send(HostCommand::undo(UndoTarget::Latest(None))));
+        assert_eq!(
+            sent("connect n2 127.0.0.1:8081"),
+            HostCommand::Node(2, NodeRequest::Connect { address: "127.0.0.1:8081".into() })
+        );
+        assert_eq!(sent("forget n2 8081"), HostCommand::Node(2, NodeRequest::Forget { address: "8081".into() }));
+        assert!(
+            matches!(sent("pay n1 n2 12.50"), HostCommand::Node(1, NodeRequest::Pay { amount: 1_250, to, .. }) if to.len() == 64)
+        );
+        assert!(matches!(
+            sent(&format!("pay {} 3", "ab".repeat(32))),
+            HostCommand::Node(0, NodeRequest::Pay { amount: 300, .. })
+        ));
+        assert!(
+            matches!(sent("ban n1 10m"), HostCommand::Node(0, NodeRequest::Ban { duration: Some(_), id, .. }) if id.len() == 64)
+        );
     }
 
     #[test]
@@ -563,13 +628,15 @@ mod tests {
     fn members_of_a_class_are_paid_by_name() {
         let mut ui = ui();
         Arc::make_mut(&mut ui.snapshot).others = vec![("bob".into(), "ab".repeat(32))];
-        let Ok(Outcome::Send(HostCommand::Pay { to, name, .. })) = run("pay n1 bob 1", &mut ui) else { panic!("bob is unknown") };
+        let Ok(Outcome::Send(HostCommand::Node(_, NodeRequest::Pay { to, name, .. }))) = run("pay n1 bob 1", &mut ui) else {
+            panic!("bob is unknown")
+        };
         assert_eq!((to, name), ("ab".repeat(32), "bob".to_owned()));
     }
 
     #[test]
     fn node_pays_only_what_it_has() {
-        assert!(matches!(sent("pay n1 n2 1000"), HostCommand::Pay { .. }));
+        assert!(matches!(sent("pay n1 n2 1000"), HostCommand::Node(_, NodeRequest::Pay { .. })));
         assert!(error("pay n1 n2 50000").starts_with("n1 has 1260.50 coins"), "{}", error("pay n1 n2 50000"));
     }
 
@@ -618,7 +685,7 @@ mod tests {
         let mut ui = ui();
         ui.select_node(3);
         let ban = ui.snapshot.nodes[3].bans[0].clone();
-        let unban = Ok(Outcome::Send(HostCommand::Unban { node: 3, id: ban.id.clone(), name: ban.name.clone() }));
+        let unban = Ok(Outcome::Send(HostCommand::Node(3, NodeRequest::Unban { id: ban.id.clone(), name: ban.name.clone() })));
         for text in [&ban.name, &ban.id[..8]] {
             assert_eq!(run(&format!("unban {text}"), &mut ui), unban, "{text}");
         }

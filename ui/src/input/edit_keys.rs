@@ -5,7 +5,7 @@ use super::popup::PopUp;
 use crate::keys::Action;
 use crate::state::UiState;
 use rumormill_scenario::preset::{DoubleSpend, Fault};
-use rumormill_scenario::state::model::{HostCommand, Snapshot};
+use rumormill_scenario::state::model::{FaultRequest, HostCommand, Snapshot};
 use rumormill_scenario::values::{Selection, format};
 use std::time::Duration;
 
@@ -37,7 +37,11 @@ pub(crate) fn outcome(action: Action, ui: &UiState) -> Outcome {
         (Action::AddNode, _) => {
             let peers: Vec<u32> = marked().chain([node]).collect();
             let bandwidth = download_rate(snapshot, peers.len() as u64);
-            Outcome::Send(HostCommand::Add { node: None, to: Selection::of_nodes(peers), bandwidth: Some(bandwidth) })
+            Outcome::Send(HostCommand::Fault(FaultRequest::Add {
+                node: None,
+                to: Selection::of_nodes(peers),
+                bandwidth: Some(bandwidth),
+            }))
         }
         (Action::RemoveNode, _) => prompt(format!("Remove {}", name(node)), Fault::Remove(node.into())),
         (Action::HashPower, _) => prompt(format!("Hash power of {}", name(node)), Fault::HashPower { share: HASH_POWER, node }),
@@ -80,9 +84,14 @@ fn double_spend(ui: &UiState, victim: u32) -> Outcome {
     }
 
     let title = format!("Double spend of {} against {}", attacker.name, ui.snapshot.node_name(victim));
-    let mut command = HostCommand::DoubleSpend { attacker: attacker.index, attempt, share: Some(ATTACK_POWER) };
+    let mut command =
+        HostCommand::Fault(FaultRequest::DoubleSpend { attacker: attacker.index, attempt, share: Some(ATTACK_POWER) });
     if !ui.host.takes(&command) {
-        command = HostCommand::DoubleSpend { attacker: attacker.index, attempt: DoubleSpend::against(victim), share: None };
+        command = HostCommand::Fault(FaultRequest::DoubleSpend {
+            attacker: attacker.index,
+            attempt: DoubleSpend::against(victim),
+            share: None,
+        });
     }
     let mut popup = PopUp::new(title, command);
     popup.warnings.push("More power helps, but even 30% often beats a wait of 1 block".to_owned());

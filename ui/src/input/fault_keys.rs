@@ -5,7 +5,7 @@ use super::popup::PopUp;
 use crate::keys::Action;
 use crate::state::UiState;
 use rumormill_scenario::preset::Fault;
-use rumormill_scenario::state::model::{FaultKind, HostCommand, Snapshot};
+use rumormill_scenario::state::model::{Capability, FaultKind, HostCommand, HostKind, RunRequest, Snapshot, UndoTarget};
 use rumormill_scenario::values::LinkChange;
 use std::time::Duration;
 
@@ -43,20 +43,19 @@ pub(crate) fn outcome(action: Action, ui: &UiState, link: Result<Option<u32>, St
             prompt(format!("{what} {links}"), HostCommand::inject(Fault::link(index, to, change), LINK_FAULT))
         }
     };
-    let is_class = snapshot.ranking.is_some();
     match action {
-        Action::Partition if snapshot.is_own_node() => {
+        Action::Partition if ui.host.can(Capability::OwnFaults) => {
             let command = HostCommand::inject(Fault::separate([index]), NODE_FAULT);
             Outcome::Prompt(PopUp::for_own_node("Go offline", "Your node leaves its peers, and carries on alone", command))
         }
-        Action::Latency if snapshot.is_own_node() => {
+        Action::Latency if ui.host.can(Capability::OwnFaults) => {
             let command = HostCommand::inject(Fault::link(index, None, LinkChange::latency(OWN_LATENCY)), LINK_FAULT);
             Outcome::Prompt(PopUp::for_own_node("Slow your links", "The delay of all that your node sends", command))
         }
         Action::Kill => prompt(format!("Kill {name}"), HostCommand::inject(Fault::Kill(index.into()), NODE_FAULT)),
         Action::Restart => Outcome::Send(HostCommand::inject(Fault::Restart(index.into()), None)),
-        Action::PauseNode if active_pause(ui, index) => Outcome::Send(HostCommand::Resume(index)),
-        Action::PauseNode if is_class => {
+        Action::PauseNode if active_pause(ui, index) => Outcome::Send(HostCommand::undo(UndoTarget::Pause(index))),
+        Action::PauseNode if ui.host.kind == HostKind::Class => {
             let mut popup =
                 PopUp::new(format!("Pause mining of {name}"), HostCommand::inject(Fault::Pause(index.into()), NODE_FAULT));
             popup.help = "The member mines no blocks, and does everything else";
@@ -77,9 +76,9 @@ pub(crate) fn outcome(action: Action, ui: &UiState, link: Result<Option<u32>, St
                 1 => "Undo the only fault".to_owned(),
                 count => format!("Undo all {count} faults"),
             };
-            prompt(title, HostCommand::ClearFaults)
+            prompt(title, HostCommand::undo(UndoTarget::AllFaults))
         }
-        Action::SavePreset => Outcome::Send(HostCommand::SavePreset(None)),
+        Action::SavePreset => Outcome::Send(HostCommand::Run(RunRequest::SavePreset(None))),
         _ => Outcome::Nothing,
     }
 }
@@ -165,7 +164,7 @@ mod tests {
 
     #[test]
     fn pause_key_resumes_a_paused_node() {
-        let resume = Outcome::Send(HostCommand::Resume(5));
+        let resume = Outcome::Send(HostCommand::undo(UndoTarget::Pause(5)));
         for (kind, nodes, is_paused) in
             [(FaultKind::Pause, vec![0, 5], true), (FaultKind::Pause, vec![6], false), (FaultKind::Kill, vec![5], false)]
         {
@@ -194,8 +193,11 @@ mod tests {
     #[test]
     fn undo_applies_to_the_last_or_all_faults() {
         let mut ui = ui();
-        assert_eq!(outcome(Action::Undo, &ui, Ok(None)), Outcome::Send(HostCommand::UndoLatest(None)));
-        assert_eq!(prompt(outcome(Action::ClearFaults, &ui, Ok(None))), ("Undo all 2 faults".into(), HostCommand::ClearFaults));
+        assert_eq!(outcome(Action::Undo, &ui, Ok(None)), Outcome::Send(HostCommand::undo(UndoTarget::Latest(None))));
+        assert_eq!(
+            prompt(outcome(Action::ClearFaults, &ui, Ok(None))),
+            ("Undo all 2 faults".into(), HostCommand::undo(UndoTarget::AllFaults))
+        );
         ui.show(Arc::new(Snapshot { faults: Vec::new(), ..snapshots::snapshot(snapshots::TICK) }));
         for action in [Action::UndoSelected, Action::ClearFaults] {
             assert_eq!(rejection(outcome(action, &ui, Ok(None))), "there is no fault to undo");

@@ -1,17 +1,17 @@
-//! Which actions work on the selected node as it is now. The menu lists only those, while a key gets a refusal that says why not.
+//! Which of the host's actions work on the selected node as it is now. The menu lists only those, while a key gets a refusal that says why not.
 
 use super::{fault_keys, play_keys};
 use crate::keys::Action;
 use crate::state::UiState;
 use rumormill_scenario::limits::DEFAULT_FEE;
 use rumormill_scenario::preset::DoubleSpend;
-use rumormill_scenario::state::model::{FaultKind, Node};
+use rumormill_scenario::state::model::{Capability, FaultKind, Node};
 
 pub(crate) fn works_now(action: Action, ui: &UiState) -> bool {
     use Action::*;
     let Some(node) = ui.selected_node() else { return true };
     let snapshot = &ui.snapshot;
-    let has_proof_of_work = !ui.host_status.lacks_proof_of_work;
+    let has_proof_of_work = ui.host.can(Capability::InstantBlocks);
 
     match action {
         Spam | InvalidBlocks | ForgedPayments | PauseNode if would_end(action, ui) => true,
@@ -25,7 +25,7 @@ pub(crate) fn works_now(action: Action, ui: &UiState) -> bool {
         HashPower => takes_commands(ui, node) && has_proof_of_work && (node.mining.is_none() || others_mine(ui, node)),
 
         Kill | PauseNode | Ban | Unban => node.is_running(),
-        Partition | Latency if snapshot.is_own_node() => !snapshot.is_offline(),
+        Partition | Latency if ui.host.can(Capability::OwnFaults) => !snapshot.is_offline(),
         // The selected link may have been removed since.
         Cut | Latency | Loss | Bandwidth if let Some(other) = ui.here().link_to => {
             snapshot.linked_nodes(node.index).contains(&other)
@@ -57,14 +57,14 @@ fn takes_commands(ui: &UiState, node: &Node) -> bool {
 
 fn can_attack(ui: &UiState, node: &Node) -> bool {
     let is_honest = node.adversary.is_none() && ui.snapshot.active_fault(FaultKind::Other, node.index).is_none();
-    is_honest && !ui.host_status.must_behave && takes_commands(ui, node)
+    is_honest && ui.host.can(Capability::Misbehavior) && takes_commands(ui, node)
 }
 
 fn can_spend_twice(ui: &UiState, node: &Node) -> bool {
     let is_other_marked = ui.here().marked.iter().any(|other| *other != node.index);
     let has_victim = is_other_marked || !ui.snapshot.linked_nodes(node.index).is_empty();
     let has_coins = node.balance > DoubleSpend::against(node.index).amount;
-    let can_mine = node.mining.is_some() || !ui.host_status.lacks_proof_of_work;
+    let can_mine = node.mining.is_some() || ui.host.can(Capability::InstantBlocks);
     has_victim && has_coins && can_mine && others_mine(ui, node)
 }
 

@@ -5,7 +5,7 @@ use super::outcome::Outcome;
 use super::popup::{Mistake, PopUp};
 use crate::state::UiState;
 use rumormill_scenario::limits::DEFAULT_FEE;
-use rumormill_scenario::state::model::{HostCommand, Payment, Peer, Snapshot, SyncPhase, Transfer};
+use rumormill_scenario::state::model::{HostCommand, NodeRequest, Payment, Peer, Snapshot, SyncPhase, Transfer};
 use rumormill_scenario::state::{fee_warning, lag_warning};
 use rumormill_scenario::values::{self, format};
 
@@ -56,7 +56,7 @@ pub(super) fn pay(ui: &UiState, node: u32, name: &str, amount: u64, fee: u64) ->
     }
     let digits = account.get(..CONFIRMED_DIGITS).unwrap_or(&account);
     let title = format!("Pay {} to {name}, id {digits}?", format::coins(amount));
-    let command = HostCommand::Pay { node, to: account, name: name.to_owned(), amount, fee };
+    let command = HostCommand::Node(node, NodeRequest::Pay { to: account, name: name.to_owned(), amount, fee });
     let mut warnings = warnings(&ui.snapshot, node, amount, Some(fee));
     warnings.extend(is_claim.then(|| "Any peer can claim a name. Compare the id with its `rumormill status`".to_owned()));
     Ok(if warnings.is_empty() { Outcome::Send(command) } else { ask(title, command, warnings) })
@@ -102,7 +102,7 @@ pub(crate) fn form(ui: &UiState, peer: Option<&Peer>) -> PopUp {
 pub(crate) fn bump(snapshot: &Snapshot, payment: &Payment) -> Result<Outcome, String> {
     let (node, transfer) = replacement(snapshot, payment, "bump")?;
     let title = format!("Bump {}", describe(snapshot, payment));
-    let command = HostCommand::Replace { node, transfer };
+    let command = HostCommand::Node(node, NodeRequest::Replace { transfer });
     let fields = [("fee", format::coins(transfer.fee))];
     let mut form = PopUp::form(title, "Miners take the payments with the highest fees first", Some(command), fields);
     if !transfer.is_cancellation() && open_version(snapshot, payment).is_some_and(|version| version.transfer.is_cancellation()) {
@@ -116,7 +116,7 @@ pub(crate) fn cancel(snapshot: &Snapshot, payment: &Payment) -> Result<Outcome, 
     let (node, transfer) = replacement(snapshot, payment, "cancel")?;
     let title =
         format!("Cancel {}, for a fee of {}?", describe(snapshot, original(snapshot, payment)), format::coins(transfer.fee));
-    let command = HostCommand::Replace { node, transfer: transfer.cancellation() };
+    let command = HostCommand::Node(node, NodeRequest::Replace { transfer: transfer.cancellation() });
     Ok(ask(title, command, warnings(snapshot, node, 0, None)))
 }
 
@@ -162,7 +162,7 @@ pub(crate) fn submit(form: &PopUp, ui: &UiState) -> Result<Outcome, Mistake> {
         parse_coins(form.text(name)).ok_or_else(|| mistake(name, format!("the {name} is a number of coins, such as 12.50")))
     };
 
-    let Some(HostCommand::Replace { node, transfer: lowest }) = form.command() else {
+    let Some(HostCommand::Node(node, NodeRequest::Replace { transfer: lowest })) = form.command() else {
         let receiver = form.text("receiver");
         if find_receiver(receiver, ui).is_none() {
             return Err(mistake("receiver", unknown_receiver(ui, receiver)));
@@ -174,7 +174,7 @@ pub(crate) fn submit(form: &PopUp, ui: &UiState) -> Result<Outcome, Mistake> {
     if fee < lowest.fee {
         return Err(mistake("fee", format!("the lowest fee that replaces the payment is {}", format::coins(lowest.fee))));
     }
-    let command = HostCommand::Replace { node, transfer: Transfer { fee, ..lowest } };
+    let command = HostCommand::Node(node, NodeRequest::Replace { transfer: Transfer { fee, ..lowest } });
     let warnings = warnings(&ui.snapshot, node, lowest.amount, Some(fee).filter(|fee| *fee > lowest.fee));
     let title = format!("Offer a fee of {}?", format::coins(fee));
     Ok(if warnings.is_empty() { Outcome::Send(command) } else { ask(title, command, warnings) })

@@ -5,7 +5,9 @@ use super::popup::PopUp;
 use crate::keys::Action;
 use crate::state::UiState;
 use rumormill_scenario::limits::DEFAULT_MISCONDUCT;
-use rumormill_scenario::state::model::{FaultKind, HostCommand, Misconduct};
+use rumormill_scenario::state::model::{
+    Capability, FaultKind, FaultRequest, HostCommand, Misconduct, NodeRequest, RunRequest, UndoTarget,
+};
 use std::time::Duration;
 
 /// Enough for a single node to be banned even if its reputation is good, and only one side can dial.
@@ -34,23 +36,24 @@ pub(crate) fn is_in_effect(action: Action, ui: &UiState) -> bool {
 }
 
 /// The command of one of these actions, with its default arguments.
-pub(crate) fn command(action: Action, ui: &UiState) -> HostCommand {
+fn command(action: Action, ui: &UiState) -> HostCommand {
     let node = ui.node;
     let is_in_effect = is_in_effect(action, ui);
     match misconduct_of(action) {
-        Some(_) if is_in_effect => HostCommand::Behave(node),
-        Some(how) => HostCommand::Misbehave { node, how, duration: DEFAULT_MISCONDUCT },
-        None => HostCommand::Mining { node: (action == Action::Mining).then_some(node), is_on: is_in_effect, rate: None },
+        Some(_) if is_in_effect => HostCommand::undo(UndoTarget::Misbehavior(node)),
+        Some(how) => HostCommand::Fault(FaultRequest::Misbehave { node, how, duration: DEFAULT_MISCONDUCT }),
+        None if action == Action::Mining => HostCommand::Node(node, NodeRequest::Mining { is_on: is_in_effect }),
+        None => HostCommand::Run(RunRequest::AllMining { is_on: is_in_effect }),
     }
 }
 
 pub(crate) fn outcome(action: Action, ui: &UiState) -> Outcome {
     let command = command(action, ui);
-    let HostCommand::Misbehave { node, how, .. } = command else { return Outcome::Send(command) };
+    let HostCommand::Fault(FaultRequest::Misbehave { node, how, .. }) = command else { return Outcome::Send(command) };
 
-    if ui.snapshot.is_own_node() {
+    if ui.host.can(Capability::OwnFaults) {
         let help = "It ends soon after a ban. Bans grow from 10 s to 1 min to 10 min";
-        let command = HostCommand::Misbehave { node, how, duration: UNTIL_BANNED };
+        let command = HostCommand::Fault(FaultRequest::Misbehave { node, how, duration: UNTIL_BANNED });
         return Outcome::Prompt(PopUp::for_own_node(&format!("Start {}", how.activity()), help, command));
     }
 

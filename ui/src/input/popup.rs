@@ -5,7 +5,7 @@ use crate::state::input_line::{InputLine, MAX_TEXT};
 use crate::widgets::table::Table;
 use rumormill_scenario::limits::{MAX_LATENCY, MAX_MISCONDUCT, MAX_RACE_BLOCKS};
 use rumormill_scenario::preset::{DoubleSpend, Fault, TimedFault};
-use rumormill_scenario::state::model::HostCommand;
+use rumormill_scenario::state::model::{FaultRequest, HostCommand, NodeRequest, UndoTarget};
 use rumormill_scenario::values::{LinkChange, format};
 use std::borrow::Cow;
 use std::time::Duration;
@@ -244,32 +244,37 @@ impl PopUp {
     /// What a command does, and the fields for its details.
     fn fields_of(mut command: HostCommand) -> (&'static str, Vec<Field>) {
         let (help, detail) = match &command {
-            HostCommand::Inject(fault) => details(&fault.kind),
-            HostCommand::Misbehave { duration, .. } => {
+            HostCommand::Fault(FaultRequest::Inject(fault)) => details(&fault.kind),
+            HostCommand::Fault(FaultRequest::Misbehave { duration, .. }) => {
                 let lasts = Field::new("lasts", Unit::Seconds(None), Some(duration.as_secs()));
                 ("When it ends, its peers pardon it", Some(lasts))
             }
-            HostCommand::DoubleSpend { attempt, share, .. } => return race_details(attempt, *share),
-            HostCommand::ClearFaults => ("Restarts killed nodes and restores links", None),
-            HostCommand::Connect { .. } => {
+            HostCommand::Fault(FaultRequest::DoubleSpend { attempt, share, .. }) => return race_details(attempt, *share),
+            HostCommand::Fault(FaultRequest::Undo(UndoTarget::AllFaults)) => ("Restarts killed nodes and restores links", None),
+            HostCommand::Node(_, NodeRequest::Connect { .. }) => {
                 let address = Field::new("address", Unit::Text, None);
                 ("An address such as 127.0.0.1:8081, a port, or the name of a known node", Some(address))
             }
-            HostCommand::Forget { address, .. } => {
+            HostCommand::Node(_, NodeRequest::Forget { address, .. }) => {
                 let address = Field { line: InputLine::new(address), ..Field::new("address", Unit::Text, None) };
                 ("It is not dialed again; an open connection stays", Some(address))
             }
-            HostCommand::Rumor { .. } => (
+            HostCommand::Node(_, NodeRequest::Rumor { .. }) => (
                 "One short line, which each node shows and passes on to its peers",
                 Some(Field::new("text", Unit::Sentence, None)),
             ),
-            HostCommand::Ban { .. } => ("Automatic: 10 s, 1 min, then 10 min; if public, 10 min, 1 day, 7 days", None),
-            HostCommand::Pay { .. } => ("Once it is in a block, you can no longer cancel it", None),
-            HostCommand::Replace { .. } => ("An earlier version can still win, if a miner has it already", None),
+            HostCommand::Node(_, NodeRequest::Ban { .. }) => {
+                ("Automatic: 10 s, 1 min, then 10 min; if public, 10 min, 1 day, 7 days", None)
+            }
+            HostCommand::Node(_, NodeRequest::Pay { .. }) => ("Once it is in a block, you can no longer cancel it", None),
+            HostCommand::Node(_, NodeRequest::Replace { .. }) => {
+                ("An earlier version can still win, if a miner has it already", None)
+            }
             // The other commands have no details.
             _ => ("", None),
         };
-        let unlimited = if matches!(command, HostCommand::Ban { .. }) { "automatic" } else { "until undone" };
+        let unlimited =
+            if matches!(command, HostCommand::Node(_, NodeRequest::Ban { .. })) { "automatic" } else { "until undone" };
         let lasts = command
             .duration_mut()
             .map(|duration| Field::new("lasts", Unit::Seconds(Some(unlimited)), duration.map(|duration| duration.as_secs())));
@@ -397,7 +402,7 @@ impl PopUp {
             *duration = self.number("lasts").map(Duration::from_secs);
         }
         match &mut command {
-            HostCommand::Inject(TimedFault { kind: Fault::Link { change, .. }, .. }) => {
+            HostCommand::Fault(FaultRequest::Inject(TimedFault { kind: Fault::Link { change, .. }, .. })) => {
                 let number = |name| self.number(name);
                 change.latency = number("delay").map(Duration::from_millis).or(change.latency);
                 // At most 100%, so it fits.
@@ -405,16 +410,19 @@ impl PopUp {
                 change.bandwidth = number("limit").map(|kilobytes| kilobytes * 1000).or(change.bandwidth);
             }
             // The units of the fields keep both values small.
-            HostCommand::Inject(TimedFault { kind: Fault::HashPower { share, .. }, .. }) => {
+            HostCommand::Fault(FaultRequest::Inject(TimedFault { kind: Fault::HashPower { share, .. }, .. })) => {
                 *share = self.number("share")? as u32 * PARTS_PER_PERCENT
             }
-            HostCommand::Misbehave { duration, .. } => *duration = Duration::from_secs(self.number("lasts")?),
-            HostCommand::DoubleSpend { attempt, share, .. } => {
+            HostCommand::Fault(FaultRequest::Misbehave { duration, .. }) => {
+                *duration = Duration::from_secs(self.number("lasts")?)
+            }
+            HostCommand::Fault(FaultRequest::DoubleSpend { attempt, share, .. }) => {
                 *share = self.number("hash power").map(|percent| percent as u32 * PARTS_PER_PERCENT);
                 attempt.confirmations = self.number("victim waits")? as u32;
             }
-            HostCommand::Rumor { text, .. } => self.text("text").trim().clone_into(text),
-            HostCommand::Connect { address, .. } | HostCommand::Forget { address, .. } => {
+            HostCommand::Node(_, NodeRequest::Rumor { text, .. }) => self.text("text").trim().clone_into(text),
+            HostCommand::Node(_, NodeRequest::Connect { address, .. })
+            | HostCommand::Node(_, NodeRequest::Forget { address, .. }) => {
                 *address = self.fields.first().map(Field::text).unwrap_or_default()
             }
             _ => {}
@@ -451,7 +459,9 @@ mod tests {
     #[track_caller]
     fn link_command(popup: &PopUp) -> (LinkChange, Option<Duration>) {
         match popup.command() {
-            Some(HostCommand::Inject(TimedFault { kind: Fault::Link { change, .. }, duration })) => (change, duration),
+            Some(HostCommand::Fault(FaultRequest::Inject(TimedFault { kind: Fault::Link { change, .. }, duration }))) => {
+                (change, duration)
+            }
             other => panic!("{other:?}"),
         }
     }
@@ -463,7 +473,10 @@ mod tests {
         assert_eq!(popup.line(), "Latency on link n1-n2: delay 200 ms, lasts 60 s?");
         let kill = HostCommand::inject(Fault::Kill(3.into()), Some(Duration::from_secs(30)));
         assert_eq!(PopUp::new("Kill n3".into(), kill.clone()).command(), Some(kill));
-        assert_eq!(PopUp::new(String::new(), HostCommand::ClearFaults).command(), Some(HostCommand::ClearFaults));
+        assert_eq!(
+            PopUp::new(String::new(), HostCommand::undo(UndoTarget::AllFaults)).command(),
+            Some(HostCommand::undo(UndoTarget::AllFaults))
+        );
     }
 
     #[test]

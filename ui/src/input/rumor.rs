@@ -5,13 +5,13 @@ use super::outcome::Outcome;
 use super::popup::PopUp;
 use crate::state::UiState;
 use rumormill_node::proto::rumor::MAX_LENGTH;
-use rumormill_scenario::state::model::HostCommand;
+use rumormill_scenario::state::model::{HostCommand, NodeRequest};
 
 /// A program that takes only the commands of earlier releases gets their test message.
 pub(crate) fn prompt(ui: &UiState) -> Outcome {
-    let command = HostCommand::Rumor { node: ui.node, text: String::new() };
+    let command = HostCommand::Node(ui.node, NodeRequest::Rumor { text: String::new() });
     if !ui.host.takes(&command) {
-        return Outcome::Send(HostCommand::Publish(ui.node));
+        return Outcome::Send(HostCommand::Node(ui.node, NodeRequest::Publish));
     }
     Outcome::Prompt(PopUp::new(format!("Spread a rumor from {}", ui.snapshot.node_name(ui.node)), command))
 }
@@ -27,12 +27,12 @@ pub(crate) fn check_length(text: &str) -> Result<(), String> {
 pub(super) fn parse(arguments: &mut Arguments<'_>) -> Result<Outcome, String> {
     let node = take_sender(arguments)?;
     if arguments.words.is_empty() {
-        return Ok(Outcome::Send(HostCommand::Publish(node)));
+        return Ok(Outcome::Send(HostCommand::Node(node, NodeRequest::Publish)));
     }
 
     let text = std::mem::take(&mut arguments.words).join(" ");
     check_length(&text)?;
-    Ok(Outcome::Send(HostCommand::Rumor { node, text }))
+    Ok(Outcome::Send(HostCommand::Node(node, NodeRequest::Rumor { text })))
 }
 
 /// Only the first word can be the sender, because a rumor may well be about a node.
@@ -40,7 +40,7 @@ fn take_sender(arguments: &mut Arguments<'_>) -> Result<u32, String> {
     let ui = arguments.ui;
     let Some(&first) = arguments.words.first() else { return Ok(ui.node) };
     // A single node is called "you".
-    if ui.snapshot.is_single() && arguments.words.len() > 1 {
+    if ui.is_single() && arguments.words.len() > 1 {
         return Ok(ui.node);
     }
 

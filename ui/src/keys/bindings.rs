@@ -1,12 +1,12 @@
 //! The actions with their keys, in the order of the help page, the footer and each group of the menu.
 
-use super::Requires::{self, Class, Cluster, Faults, Live, Pause, Peers, Replay, Speed, Step};
+use super::Requires::{self, Class, Live};
 use super::Scope::{self, Everywhere, Number, PopUp, Views};
 use super::menu::Group::{self, Act, Fail, Links, Misbehave, Peer};
 use super::menu::{MenuEntry, Wording};
 use super::{Action, InputMode, Key, KeyBinding, KeyCode};
 use crate::view_id::ViewId;
-use rumormill_scenario::state::model::Snapshot;
+use rumormill_scenario::state::model::Capability;
 use std::sync::LazyLock;
 
 const fn ch(character: char) -> Key {
@@ -47,30 +47,30 @@ const fn hint(action: Action, name: &'static str, keys: &'static [Key]) -> KeyBi
 
 /// A fault of the selected node or of its links.
 const fn fault(action: Action, name: &'static str, keys: &'static [Key]) -> KeyBinding {
-    hint(action, name, keys).views(FAULT_VIEWS).requires(Requires::Network)
+    hint(action, name, keys).views(FAULT_VIEWS).needs(Capability::NetworkFaults)
 }
 
 /// A fault of a single node.
 const fn own_fault(action: Action, name: &'static str, keys: &'static [Key]) -> KeyBinding {
-    bind(action, name, keys).views(&[ViewId::Node, ViewId::Peers]).requires(Requires::OwnFaults)
+    bind(action, name, keys).views(&[ViewId::Node, ViewId::Peers]).needs(Capability::OwnFaults)
 }
 
 /// It has no key, and is chosen from the menu.
 const fn misconduct(action: Action, name: &'static str) -> KeyBinding {
-    bind(action, name, &[]).views(FAULT_VIEWS).requires(Cluster)
+    bind(action, name, &[]).views(FAULT_VIEWS).needs(Capability::ClusterFaults)
 }
 
 /// A lasting change of a cluster.
 const fn edit(action: Action, name: &'static str, keys: &'static [Key]) -> KeyBinding {
-    bind(action, name, keys).views(&[ViewId::Cluster]).requires(Cluster)
+    bind(action, name, keys).views(&[ViewId::Cluster]).needs(Capability::ClusterFaults)
 }
 
 const fn peer(action: Action, name: &'static str, keys: &'static [Key]) -> KeyBinding {
-    hint(action, name, keys).views(&[ViewId::Peers]).requires(Peers)
+    hint(action, name, keys).views(&[ViewId::Peers]).needs(Capability::NodeRequests)
 }
 
 const fn payment(action: Action, name: &'static str, keys: &'static [Key]) -> KeyBinding {
-    hint(action, name, keys).views(&[ViewId::Payments]).requires(Peers)
+    hint(action, name, keys).views(&[ViewId::Payments]).needs(Capability::NodeRequests)
 }
 
 const fn stage(action: Action, name: &'static str, keys: &'static [Key]) -> KeyBinding {
@@ -98,11 +98,15 @@ impl KeyBinding {
 
     /// Works in these views if faults can be injected.
     const fn faults(self, views: &'static [ViewId]) -> Self {
-        self.views(views).requires(Faults)
+        self.views(views).needs(Capability::Faults)
     }
 
     const fn requires(self, requires: Requires) -> Self {
         Self { requires, ..self }
+    }
+
+    const fn needs(self, capability: Capability) -> Self {
+        self.requires(Requires::Can(capability))
     }
 
     const fn help(self, help: &'static str) -> Self {
@@ -159,9 +163,8 @@ static VIEW_KEYS: [Key; ViewId::ALL.len()] = {
 
 /// What the footer of a first view or of the diagram offers, as far as there is room. These views have too many keys to list them in the order of
 /// the table.
-pub(crate) fn main_actions(mode: InputMode, snapshot: &Snapshot, shows_diagram: bool) -> Option<&'static [Action]> {
+pub(crate) fn main_actions(mode: InputMode, is_replay: bool, is_single: bool, shows_diagram: bool) -> Option<&'static [Action]> {
     use Action::*;
-    let is_replay = snapshot.recording.is_some();
     Some(match mode {
         InputMode::View(ViewId::Cluster | ViewId::Node) if is_replay => {
             &[Pause, SeekBack, SeekForward, PreviousMark, NextMark, Slower, Faster, Up, Down, Enter, Step, Topology, Help, Quit]
@@ -212,8 +215,8 @@ pub(crate) fn main_actions(mode: InputMode, snapshot: &Snapshot, shows_diagram: 
             Help,
             Quit,
         ],
-        InputMode::View(ViewId::Node) if snapshot.is_single() => {
-            &[Menu, Publish, Pay, Undo, Traffic, Connect, Up, Down, Enter, Ban, CommandLine, NextPanel, Filter, Help, Quit]
+        InputMode::View(ViewId::Node) if is_single => {
+            &[Menu, Publish, Pay, Undo, Traffic, Connect, Up, Down, Enter, Ban, Unban, CommandLine, NextPanel, Filter, Help, Quit]
         }
         _ => return None,
     })
@@ -222,7 +225,7 @@ pub(crate) fn main_actions(mode: InputMode, snapshot: &Snapshot, shows_diagram: 
 static TABLE: &[KeyBinding] = &[
     hint(Action::Menu, "menu", &[ch('f')])
         .views(&[ViewId::Cluster, ViewId::Node, ViewId::Peers, ViewId::Faults])
-        .requires(Peers)
+        .needs(Capability::NodeRequests)
         .help("Lists what you can do with the selected node, link or peer. So does a right click"),
     hint(Action::Up, "select", &[key(KeyCode::Up), ch('k')]).help("Moves up a row"),
     hint(Action::Down, "select", &[key(KeyCode::Down), ch('j')]).help("Moves down a row"),
@@ -250,25 +253,24 @@ static TABLE: &[KeyBinding] = &[
     hint(Action::PreviousPanel, "panel", &[key(KeyCode::Left), ch('h')]).views(PANEL_VIEWS).help("Goes to the previous panel"),
     hint(Action::NextPanel, "panel", &[key(KeyCode::Right)]).views(PANEL_VIEWS).help("Goes to the next panel"),
     hint(Action::Back, "back", &[key(KeyCode::Esc), key(KeyCode::Backspace)]).help("Goes back, or closes the help"),
-    bind(Action::Publish, "rumor", &[ch('M')]).requires(Peers).help("Spreads a rumor: a line that every node shows").menu(
-        Act,
-        "Spread a rumor",
-        "Type a line for everyone. Each node shows it in Relayed messages, and passes it on.",
-    ),
-    bind(Action::Mine, "mine", &[ch('N')]).requires(Peers).help("Mines a block on the selected node").menu(
+    bind(Action::Publish, "rumor", &[ch('M')])
+        .needs(Capability::NodeRequests)
+        .help("Spreads a rumor: a line that every node shows")
+        .menu(Act, "Spread a rumor", "Type a line for everyone. Each node shows it in Relayed messages, and passes it on."),
+    bind(Action::Mine, "mine", &[ch('N')]).needs(Capability::NodeRequests).help("Mines a block on the selected node").menu(
         Act,
         "Mine a block now",
         "Watch the block spread, and join the chain.",
     ),
     hint(Action::Pay, "pay", &[ch('$')])
         .views(&[ViewId::Cluster, ViewId::Node, ViewId::Peers, ViewId::Payments])
-        .requires(Peers)
+        .needs(Capability::NodeRequests)
         .help("Pays from the selected node's account")
         .menu(Act, "Pay someone", "Watch the payment spread, and wait for a block to confirm it."),
     payment(Action::Bump, "bump", &[ch('b')]).help("Raises the selected payment's fee"),
     payment(Action::CancelPayment, "cancel", &[ch('c')]).help("Cancels the selected payment"),
     hint(Action::Traffic, "traffic", &[ch('T')])
-        .requires(Requires::Traffic)
+        .needs(Capability::Traffic)
         .help("Starts or stops the automatic payments")
         .menu(Act, "Pay automatically", "Watch the payments spread, and fill the blocks.")
         .or("End automatic payments", "Watch the blocks get emptier."),
@@ -287,11 +289,11 @@ static TABLE: &[KeyBinding] = &[
         "Ban the peer",
         "Watch it move to the end of the list. It can't reconnect until the ban is over.",
     ),
-    single(Action::Connect, "connect", &[ch('a')]).help("Connects a single node to an address").menu(
-        Peer,
-        "Connect to an address",
-        "Watch the new peer appear in the list.",
-    ),
+    bind(Action::Connect, "connect", &[ch('a')])
+        .views(&[ViewId::Node])
+        .needs(Capability::NodeRequests)
+        .help("Connects the shown node to an address")
+        .menu(Peer, "Connect to an address", "Watch the new peer appear in the list."),
     single(Action::Ban, "ban", &[ch('B')]).help("Bans a single node's selected peer").menu(
         Peer,
         "Ban the peer",
@@ -302,21 +304,25 @@ static TABLE: &[KeyBinding] = &[
         "Lift a ban",
         "Watch the peer reconnect, with a fresh reputation.",
     ),
+    single(Action::Unban, "unban", &[ch('n')]).help("Lifts a ban of a single node").menu(
+        Peer,
+        "Lift a ban",
+        "Watch the peer reconnect, with a fresh reputation.",
+    ),
     bind(Action::Forget, "forget", &[ch('F')])
         .views(&[ViewId::Node, ViewId::Peers])
-        .requires(Peers)
+        .needs(Capability::NodeRequests)
         .help("Removes an address from the address book")
         .menu(Peer, "Forget an address", "The node stops dialing it. Watch it leave the list of missing peers."),
-    fault(Action::Kill, "kill", &[ch('x')]).requires(Cluster).help("Kills the selected node, like kill -9").menu(
+    fault(Action::Kill, "kill", &[ch('x')]).needs(Capability::ClusterFaults).help("Kills the selected node, like kill -9").menu(
         Fail,
         "Kill",
         "Watch the others carry on without it, and see it catch up afterwards.",
     ),
-    fault(Action::Restart, "restart", &[ch('r')]).requires(Cluster).help("Restarts the selected node, keeping its data").menu(
-        Fail,
-        "Restart",
-        "It keeps its chain. Watch it reconnect, and fetch what it has missed.",
-    ),
+    fault(Action::Restart, "restart", &[ch('r')])
+        .needs(Capability::ClusterFaults)
+        .help("Restarts the selected node, keeping its data")
+        .menu(Fail, "Restart", "It keeps its chain. Watch it reconnect, and fetch what it has missed."),
     fault(Action::Cut, "cut", &[ch('c')]).help("Cuts the selected link, or all of the node's links").menu(
         Links,
         "Cut links",
@@ -339,7 +345,7 @@ static TABLE: &[KeyBinding] = &[
     ),
     bind(Action::PauseNode, "pause node", &[ch('z')])
         .views(FAULT_VIEWS)
-        .requires(Requires::Network)
+        .needs(Capability::NetworkFaults)
         .help("Pauses or resumes the selected node")
         .menu(Fail, "Pause", "Its connections stay open. Watch how long its peers take to notice.")
         .or("Resume", "Watch it reconnect and catch up."),
@@ -367,7 +373,7 @@ static TABLE: &[KeyBinding] = &[
     ),
     hint(Action::Dismiss, "dismiss", &[ch('D')])
         .views(&[ViewId::Cluster, ViewId::Node])
-        .requires(Requires::Operator)
+        .needs(Capability::Dismiss)
         .help("Hides a dead node from `watch` and `status`")
         .menu(Fail, "Dismiss", "It leaves the list until it starts again."),
     bind(Action::NextNetwork, "network", &[ch('o')]).requires(Requires::Watch).help("Shows the next watched network"),
@@ -382,13 +388,13 @@ static TABLE: &[KeyBinding] = &[
     ),
     bind(Action::Mining, "mining", &[])
         .views(FAULT_VIEWS)
-        .requires(Requires::Miners)
+        .needs(Capability::Mining)
         .help("Stops or starts the selected node's mining")
         .menu(Act, "Stop mining", "It still relays. Watch its color vanish from the new blocks.")
         .or("Start mining", "Watch for blocks in its color."),
     bind(Action::AllMining, "all mining", &[])
         .views(&[ViewId::Cluster])
-        .requires(Requires::Miners)
+        .needs(Capability::Mining)
         .help("Stops or starts the mining of all nodes")
         .menu(Act, "Stop all miners", "Watch the chain stand still, and payments pile up.")
         .or("Start all miners", "Watch the next block take the waiting payments."),
@@ -445,18 +451,18 @@ static TABLE: &[KeyBinding] = &[
     hint(Action::ClearFaults, "clear all", &[ch('C')]).faults(&[ViewId::Faults]).help("Undoes all faults"),
     hint(Action::SavePreset, "save as preset", &[ch('e')])
         .views(&[ViewId::Faults])
-        .requires(Cluster)
+        .needs(Capability::ClusterFaults)
         .help("Saves your faults as a preset"),
-    hint(Action::SeekBack, "seek", &[ch('[')]).requires(Replay).help("Seeks back five seconds in a replay"),
-    hint(Action::SeekForward, "seek", &[ch(']')]).requires(Replay).help("Seeks forward five seconds in a replay"),
-    hint(Action::PreviousMark, "mark", &[ch('{')]).requires(Replay).help("Goes to a replay's previous notable event"),
-    hint(Action::NextMark, "mark", &[ch('}')]).requires(Replay).help("Goes to a replay's next notable event"),
+    hint(Action::SeekBack, "seek", &[ch('[')]).needs(Capability::Seek).help("Seeks back five seconds in a replay"),
+    hint(Action::SeekForward, "seek", &[ch(']')]).needs(Capability::Seek).help("Seeks forward five seconds in a replay"),
+    hint(Action::PreviousMark, "mark", &[ch('{')]).needs(Capability::Seek).help("Goes to a replay's previous notable event"),
+    hint(Action::NextMark, "mark", &[ch('}')]).needs(Capability::Seek).help("Goes to a replay's next notable event"),
     hint(Action::Pause, "pause", &[ch('P')])
-        .requires(Pause)
+        .needs(Capability::Pause)
         .help("Pauses or resumes the run, or only the playback if you have rewound"),
-    hint(Action::Step, "step", &[ch('.')]).requires(Step).help("Plays one event of a paused run"),
-    hint(Action::Slower, "speed", &[ch('-')]).requires(Speed).help("Slows the run down"),
-    hint(Action::Faster, "speed", &[ch('+'), ch('=')]).requires(Speed).help("Speeds the run up"),
+    hint(Action::Step, "step", &[ch('.')]).needs(Capability::Step).help("Plays one event of a paused run"),
+    hint(Action::Slower, "speed", &[ch('-')]).needs(Capability::Speed).help("Slows the run down"),
+    hint(Action::Faster, "speed", &[ch('+'), ch('=')]).needs(Capability::Speed).help("Speeds the run up"),
     hint(Action::SeekBack, "rewind", &[ch('[')]).requires(Live).help("Rewinds five seconds while a live run continues"),
     hint(Action::SeekForward, "rewind", &[ch(']')]).requires(Live).help("Goes five seconds forward again"),
     bind(Action::Problems, "problems", &[ch('E')])

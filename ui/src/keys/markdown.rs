@@ -4,6 +4,7 @@ use super::bindings::KEY_BINDINGS;
 use super::{Action, KeyBinding, Requires, Scope, view_names};
 use crate::style::glyphs::GlyphSet;
 use crate::view_id::ViewId;
+use rumormill_scenario::state::model::Capability;
 use std::fmt::Write as _;
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -90,7 +91,10 @@ fn is_navigation(action: Action) -> bool {
 }
 
 fn controls_time(requires: Requires) -> bool {
-    matches!(requires, Requires::Pause | Requires::Step | Requires::Speed | Requires::Replay | Requires::Live)
+    matches!(
+        requires,
+        Requires::Can(Capability::Pause | Capability::Step | Capability::Speed | Capability::Seek) | Requires::Live
+    )
 }
 
 fn keys_as_code(binding: &KeyBinding) -> String {

@@ -5,6 +5,7 @@ mod bindings;
 mod input;
 mod markdown;
 pub(crate) mod menu;
+mod requires;
 mod summaries;
 
 use crate::style::glyphs::GlyphSet;
@@ -14,7 +15,9 @@ pub(crate) use bindings::main_actions;
 pub use input::{Gesture, Input, Key, KeyCode};
 pub use markdown::key_table_markdown;
 use menu::MenuEntry;
-use rumormill_scenario::state::model::{Abilities, Recording, RunKind, Snapshot};
+pub(crate) use requires::{KeyContext, Requires};
+use rumormill_scenario::preset::EngineKind;
+use rumormill_scenario::state::model::{Abilities, Host, HostKind};
 use std::collections::BTreeSet;
 
 /// What a key does.
@@ -199,109 +202,6 @@ pub(crate) enum Scope {
     Number,
 }
 
-/// What the run must support for a key binding to work.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Requires {
-    Nothing,
-    Faults,
-    /// Faults in a cluster or a class.
-    Network,
-    /// Faults of nodes on this machine.
-    LocalFaults,
-    /// The same in a cluster.
-    Cluster,
-    /// The same for a single node.
-    OwnFaults,
-    Peers,
-    /// The same on the dashboard of one node.
-    SingleNode,
-    /// The same outside of a class, whose members mine as their teacher says.
-    Miners,
-    Traffic,
-    Pause,
-    Step,
-    Speed,
-    Replay,
-    Live,
-    /// Nodes that joined a dashboard, also in a replay.
-    Class,
-    /// The same while they can be changed.
-    Members,
-    Stage,
-    /// A stage that shows a copy of blocks.
-    CopiedBlocks,
-    /// Nodes in other processes, also in a replay.
-    Watch,
-    /// The same while they are followed.
-    Operator,
-}
-
-impl Requires {
-    pub(crate) fn is_met(self, snapshot: &Snapshot) -> bool {
-        let (controls, is_replay) = (snapshot.controls, snapshot.recording.is_some());
-        match self {
-            Self::Nothing => true,
-            Self::Faults => controls.faults && !is_replay,
-            Self::Network => Self::Faults.is_met(snapshot) && !snapshot.is_own_node(),
-            Self::LocalFaults => Self::Faults.is_met(snapshot) && snapshot.ranking.is_none(),
-            Self::Cluster => Self::LocalFaults.is_met(snapshot) && !snapshot.is_own_node(),
-            Self::OwnFaults => Self::Faults.is_met(snapshot) && snapshot.is_own_node(),
-            Self::Peers => controls.peers && !is_replay,
-            Self::SingleNode => controls.peers && !is_replay && !Self::Network.is_met(snapshot) && !controls.joining,
-            Self::Miners => controls.peers && !is_replay && snapshot.ranking.is_none(),
-            Self::Traffic => controls.traffic && !is_replay,
-            Self::Pause => controls.pause,
-            Self::Step => controls.step,
-            Self::Speed => controls.speed,
-            Self::Replay => is_replay,
-            Self::Live => !is_replay,
-            Self::Class => snapshot.ranking.is_some(),
-            Self::Members => snapshot.ranking.is_some() && !is_replay,
-            Self::Stage => snapshot.stage.is_some(),
-            Self::CopiedBlocks => {
-                snapshot.stage.as_ref().is_some_and(|stage| !stage.copied_blocks.is_empty() && stage.comparison.is_none())
-            }
-            Self::Watch => matches!(snapshot.kind, RunKind::Watch),
-            Self::Operator => matches!(snapshot.kind, RunKind::Watch) && !is_replay,
-        }
-    }
-
-    /// Why it is not met, and where it is.
-    pub(crate) const fn reason(self, snapshot: &Snapshot) -> &'static str {
-        match self {
-            Self::Network | Self::OwnFaults => Self::Faults.reason(snapshot),
-            Self::LocalFaults => Self::Cluster.reason(snapshot),
-            Self::Faults
-            | Self::Cluster
-            | Self::Peers
-            | Self::SingleNode
-            | Self::Miners
-            | Self::Traffic
-            | Self::Members
-            | Self::Operator
-                if snapshot.recording.is_some() =>
-            {
-                "a replay cannot be changed"
-            }
-            Self::Cluster if snapshot.ranking.is_some() => "only in a cluster: members of a class run on other machines",
-            Self::Miners if snapshot.ranking.is_some() => "in a class, pause a member to stop its mining",
-            Self::Faults | Self::Cluster if snapshot.controls.peers => "only in a cluster or a class (watch --listen)",
-            Self::Faults | Self::Cluster | Self::Peers | Self::Miners => "this run is read-only (--readonly)",
-            Self::Traffic if !snapshot.controls.peers => "this run is read-only (--readonly)",
-            Self::Pause | Self::Step | Self::Speed => "only with --engine simulation, or in a replay",
-            Self::Traffic => "only on the dashboard of `rumormill node` or `rumormill cluster`",
-            Self::SingleNode => "only in Peers",
-            Self::Replay => "only in a replay",
-            Self::Class | Self::Members => "only in a class (watch --listen)",
-            Self::Watch | Self::Operator => "only in `rumormill watch`",
-            Self::Live => "not in a replay",
-            Self::Stage => "only for a preset with a stage, such as a demo",
-            Self::CopiedBlocks => "only in a copy of blocks, as in lesson 0",
-            Self::Nothing => "",
-        }
-    }
-}
-
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct KeyBinding {
     pub action: Action,
@@ -346,8 +246,8 @@ impl InputMode {
 }
 
 impl KeyBinding {
-    pub(crate) fn is_enabled(&self, mode: InputMode, snapshot: &Snapshot) -> bool {
-        self.requires.is_met(snapshot) && self.works_in(mode)
+    pub(crate) fn is_enabled(&self, mode: InputMode, context: KeyContext) -> bool {
+        self.requires.is_met(context) && self.works_in(mode)
     }
 
     fn works_in(&self, mode: InputMode) -> bool {
@@ -411,8 +311,8 @@ impl KeyMap {
     }
 
     /// The action that a key triggers.
-    pub(crate) fn lookup(&self, key: Key, mode: InputMode, snapshot: &Snapshot) -> Option<Action> {
-        let bound = self.0.iter().filter(|binding| binding.keys.contains(&key) && binding.is_enabled(mode, snapshot));
+    pub(crate) fn lookup(&self, key: Key, mode: InputMode, context: KeyContext) -> Option<Action> {
+        let bound = self.0.iter().filter(|binding| binding.keys.contains(&key) && binding.is_enabled(mode, context));
         let winner = bound.reduce(|first, later| {
             let is_users = first.scope == Scope::Stage && !first.is_custom && later.is_custom;
             if later.overrides(first) || is_users { later } else { first }
@@ -421,18 +321,18 @@ impl KeyMap {
     }
 
     /// The first key of an action that the run supports.
-    pub(crate) fn label(&self, action: Action, snapshot: &Snapshot, set: GlyphSet) -> Option<String> {
-        let mut bindings = self.0.iter().filter(|binding| binding.requires.is_met(snapshot));
+    pub(crate) fn label(&self, action: Action, context: KeyContext, set: GlyphSet) -> Option<String> {
+        let mut bindings = self.0.iter().filter(|binding| binding.requires.is_met(context));
         Some(bindings.find(|binding| binding.action == action)?.keys.first()?.label(set))
     }
 
     /// The actions that work in a mode.
-    pub(crate) fn enabled(&self, mode: InputMode, snapshot: &Snapshot) -> impl Iterator<Item = Action> {
-        self.0.iter().filter(move |binding| binding.is_enabled(mode, snapshot)).map(|binding| binding.action)
+    pub(crate) fn enabled(&self, mode: InputMode, context: KeyContext) -> impl Iterator<Item = Action> {
+        self.0.iter().filter(move |binding| binding.is_enabled(mode, context)).map(|binding| binding.action)
     }
 
     /// Why a key does nothing here, although it has an action.
-    pub(crate) fn unavailable(&self, key: Key, mode: InputMode, snapshot: &Snapshot) -> Option<String> {
+    pub(crate) fn unavailable(&self, key: Key, mode: InputMode, context: KeyContext) -> Option<String> {
         // On a stage, the first view's reasons apply, and elsewhere the stage's keys aren't missed.
         let mode = if mode == InputMode::Stage { InputMode::View(ViewId::Cluster) } else { mode };
         let mut bindings = self.0.iter().filter(|binding| binding.keys.contains(&key));
@@ -440,7 +340,7 @@ impl KeyMap {
         let here = bindings.clone().find(|binding| binding.works_in(mode));
         let binding = here.or_else(|| bindings.find(is_elsewhere))?;
         let reason = match binding.scope {
-            _ if !binding.requires.is_met(snapshot) => binding.requires.reason(snapshot).to_owned(),
+            _ if !binding.requires.is_met(context) => binding.requires.reason(context).to_owned(),
             Scope::Views(views) if here.is_none() => format!("only in {}", view_names(views)),
             _ => return None,
         };
@@ -507,13 +407,16 @@ impl KeyMap {
 
     /// A key that triggers two actions in the same place, and the indices of their bindings.
     fn ambiguous_key(&self) -> Option<(Key, [usize; 2])> {
-        let controls =
-            Abilities { faults: true, peers: true, pause: true, step: true, speed: true, joining: false, traffic: true };
-        let run = Snapshot { controls, stage: Some(Default::default()), ..Snapshot::default() };
-        let single = Snapshot { controls, kind: RunKind::Node, ..Snapshot::default() };
-        let class = Snapshot { ranking: Some(Vec::new()), ..run.clone() };
-        let replay = Snapshot { recording: Some(Recording::default()), ..class.clone() };
-        let watch = Snapshot { controls: Abilities { faults: false, ..controls }, kind: RunKind::Watch, ..Snapshot::default() };
+        let cluster = Host::cluster(EngineKind::Simulation, false);
+        let staged = |host| KeyContext { host, has_stage: true, has_copied_blocks: false };
+        let plain = |host| KeyContext { host, ..KeyContext::default() };
+        let contexts = [
+            staged(cluster),
+            staged(Host::new(HostKind::Class, cluster.abilities)),
+            staged(Host::replay(HostKind::Class)),
+            plain(Host::new(HostKind::Node, cluster.abilities)),
+            plain(Host::new(HostKind::Watch, Abilities { faults: false, ..cluster.abilities })),
+        ];
         let modes = ViewId::ALL.iter().copied().map(InputMode::View).chain([
             InputMode::Stage,
             InputMode::Help,
@@ -522,13 +425,11 @@ impl KeyMap {
             InputMode::PopUp,
             InputMode::Form,
         ]);
-        for (mode, snapshot) in
-            modes.flat_map(|mode| [(mode, &run), (mode, &single), (mode, &class), (mode, &replay), (mode, &watch)])
-        {
+        for (mode, context) in modes.flat_map(|mode| contexts.map(|context| (mode, context))) {
             // Whether a stage shows a copy of blocks changes from step to step.
             let is_enabled = |binding: &KeyBinding| match binding.scope {
-                Scope::Stage => mode == InputMode::Stage && snapshot.stage.is_some(),
-                _ => binding.is_enabled(mode, snapshot),
+                Scope::Stage => mode == InputMode::Stage && context.has_stage,
+                _ => binding.is_enabled(mode, context),
             };
             let mut seen: Vec<(Key, usize)> = Vec::new();
             for (index, binding) in self.0.iter().enumerate().filter(|(_, binding)| is_enabled(binding)) {

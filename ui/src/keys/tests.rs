@@ -1,14 +1,14 @@
 use super::*;
+use rumormill_scenario::state::model::Capability;
 
 fn modes() -> impl Iterator<Item = InputMode> {
     ViewId::ALL.iter().copied().map(InputMode::View).chain([InputMode::Help, InputMode::Filter, InputMode::PopUp])
 }
 
-/// A run with all controls, and a replay.
-fn snapshots() -> [Snapshot; 2] {
-    let controls = Abilities { faults: true, peers: true, pause: true, step: true, speed: true, joining: false, traffic: true };
-    let run = Snapshot { controls, ..Snapshot::default() };
-    [run.clone(), Snapshot { recording: Some(Recording::default()), ..run }]
+/// A simulated cluster, and a replay.
+fn contexts() -> [KeyContext; 2] {
+    [Host::cluster(EngineKind::Simulation, false), Host::replay(HostKind::Cluster)]
+        .map(|host| KeyContext { host, ..KeyContext::default() })
 }
 
 #[test]
@@ -20,8 +20,8 @@ fn keys_are_unambiguous() {
 fn users_can_change_keys() {
     let mut keys = KeyMap::default();
     let mode = InputMode::View(ViewId::Cluster);
-    let [run, _] = snapshots();
-    let action = |keys: &KeyMap, code| keys.lookup(Key { code, control: false }, mode, &run);
+    let [run, _] = contexts();
+    let action = |keys: &KeyMap, code| keys.lookup(Key { code, control: false }, mode, run);
     assert!(keys.set("kill", &["F5".parse().unwrap(), "K".parse().unwrap()]));
     assert_eq!([KeyCode::F(5), KeyCode::Char('K')].map(|code| action(&keys, code)), [Some(Action::Kill); 2]);
     assert_eq!((action(&keys, KeyCode::Char('x')), keys.conflict()), (None, None));
@@ -31,19 +31,19 @@ fn users_can_change_keys() {
     assert!(!keys.set("fly", &[]));
     assert!(keys.set("quit", &[]));
     let control_c = Key { code: KeyCode::Char('c'), control: true };
-    assert_eq!((action(&keys, KeyCode::Char('q')), keys.lookup(control_c, mode, &run)), (None, Some(Action::Quit)));
+    assert_eq!((action(&keys, KeyCode::Char('q')), keys.lookup(control_c, mode, run)), (None, Some(Action::Quit)));
 }
 
 #[test]
 fn users_key_wins_over_every_default() {
-    let [run, _] = snapshots();
+    let [run, _] = contexts();
     for &key in KEY_BINDINGS.iter().flat_map(|binding| binding.keys).filter(|key| **key != CONTROL_C) {
         let mut keys = KeyMap::default();
         keys.set("help", &[key]);
         keys.resolve_conflicts();
         assert_eq!(keys.conflict(), None);
         for view in ViewId::ALL {
-            assert_eq!(keys.lookup(key, InputMode::View(*view), &run), Some(Action::Help), "{key:?}");
+            assert_eq!(keys.lookup(key, InputMode::View(*view), run), Some(Action::Help), "{key:?}");
         }
     }
 }
@@ -82,10 +82,10 @@ fn actions_have_different_names() {
 
 #[test]
 fn every_key_triggers_its_action() {
-    for (mode, snapshot) in modes().flat_map(|mode| snapshots().map(|snapshot| (mode, snapshot))) {
-        for binding in KEY_BINDINGS.iter().filter(|binding| binding.is_enabled(mode, &snapshot)) {
+    for (mode, context) in modes().flat_map(|mode| contexts().map(|context| (mode, context))) {
+        for binding in KEY_BINDINGS.iter().filter(|binding| binding.is_enabled(mode, context)) {
             for key in binding.keys {
-                let action = KeyMap::default().lookup(*key, mode, &snapshot);
+                let action = KeyMap::default().lookup(*key, mode, context);
                 assert_eq!(action, Some(binding.action), "{}", binding.name);
             }
         }
@@ -133,12 +133,12 @@ fn key_table_lists_every_binding_that_users_can_change() {
 fn keys_are_disabled_if_the_run_does_not_support_them() {
     for binding in KEY_BINDINGS.iter().filter(|binding| !matches!(binding.requires, Requires::Nothing | Requires::Live)) {
         for mode in modes() {
-            assert!(!binding.is_enabled(mode, &Snapshot::default()), "{}", binding.name);
+            assert!(!binding.is_enabled(mode, KeyContext::default()), "{}", binding.name);
         }
     }
-    let [run, replay] = snapshots();
-    for requires in [Requires::Faults, Requires::Peers] {
-        assert!(requires.is_met(&run));
-        assert!(!requires.is_met(&replay), "a replay cannot be changed");
+    let [run, replay] = contexts();
+    for requires in [Capability::Faults, Capability::NodeRequests].map(Requires::Can) {
+        assert!(requires.is_met(run));
+        assert!(!requires.is_met(replay), "a replay cannot be changed");
     }
 }

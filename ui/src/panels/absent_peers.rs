@@ -21,7 +21,7 @@ pub(super) fn absence<'a>(ctx: &RenderContext<'_>, node: &'a Node, row: PeerRow<
     }
     let PeerRow::Absent(peer) = row else { return (String::new(), None) };
     match &peer.absence {
-        _ if peer.has_banned_node() && ctx.snapshot.is_single() => {
+        _ if peer.has_banned_node() && ctx.ui.is_single() => {
             (format!("banned you, gone for {}", format::duration(now.saturating_sub(peer.since))), None)
         }
         Absence::Dialing => ("dialing".to_owned(), None),

@@ -35,7 +35,7 @@ pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, block: &ChainBlock, 
         snapshot.chain.iter().filter(|child| position.is_some() && child.parent == position).map(label).collect();
     let place = match block.place {
         _ if let Some(flaw) = ctx.ui.flaws.get(&block.hashes.0) => format!("invalid: {flaw}"),
-        BlockPlace::Shared if snapshot.is_single() => "on the main chain".to_owned(),
+        BlockPlace::Shared if ctx.ui.is_single() => "on the main chain".to_owned(),
         _ if block.is_secret => "secret: no honest node has seen it".to_owned(),
         BlockPlace::Shared => "on the main chain of all nodes that are this far".to_owned(),
         BlockPlace::Branch(number) => format!("on branch {}", theme.branch(number).0),
@@ -52,7 +52,7 @@ pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, block: &ChainBlock, 
         ("miner", ctx.name(&block.miner).0.to_owned(), ctx.name_style(&block.miner)),
         ("parent", format!("{parent}{successors}"), theme.text),
     ];
-    if !snapshot.is_single() {
+    if !ctx.ui.is_single() {
         let nodes = if block.tip_of.is_empty() { "no node".to_owned() } else { names(snapshot, &block.tip_of, columns) };
         rows.push(("tip of", nodes, theme.text));
     }
@@ -65,7 +65,7 @@ pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, block: &ChainBlock, 
         ctx.line(layout::row(inside, row)).skip(1).left(LABEL, label, theme.label).put(value, *style);
     }
     let below = layout::top(inside, rows.len() as u16).1;
-    let (spread, below) = layout::top(below, u16::from(!snapshot.is_single()));
+    let (spread, below) = layout::top(below, u16::from(!ctx.ui.is_single()));
     match relay(snapshot, block) {
         Some(relay) => trace::draw_spread(ctx, spread, relay, LABEL),
         None => drop(ctx.line(spread).skip(1).left(LABEL, "reached", theme.label).put("no longer recorded", theme.text)),

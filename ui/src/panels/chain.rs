@@ -201,7 +201,7 @@ fn cells<'a>(blocks: &'a [ChainBlock]) -> impl Fn(&RenderContext<'_>, &'a ChainB
             Column::number(5, "payments", 9).cell(transactions, text),
             Column::number(6, "size", format::BYTES_WIDTH + 1).cell(size, theme.label),
             Column::number(4, "age", format::DURATION_WIDTH + 1).cell(age, theme.label),
-            Column::text(1, "  tip of", if ctx.snapshot.is_single() { 0 } else { 15 }).cell(format!("  {tips}"), text),
+            Column::text(1, "  tip of", if ctx.ui.is_single() { 0 } else { 15 }).cell(format!("  {tips}"), text),
         ]
     }
 }

@@ -2,11 +2,11 @@
 
 use crate::canvas::layout;
 use crate::canvas::line_writer::{width, wrap};
-use crate::keys::{Action, Requires};
+use crate::keys::Action;
 use crate::state::{Condition, RenderContext};
 use crate::widgets::list::rows;
 use ratatui::layout::Rect;
-use rumormill_scenario::state::model::{AbsentPeer, Node};
+use rumormill_scenario::state::model::{AbsentPeer, Capability, Node};
 use rumormill_scenario::values::shell;
 use std::net::{Ipv4Addr, SocketAddr};
 use std::time::Duration;
@@ -102,7 +102,7 @@ fn obstacle(ctx: &RenderContext<'_>, node: &Node) -> Option<&'static str> {
         Some("The node is not running.")
     } else if ctx.snapshot.is_offline() {
         Some("You are offline.")
-    } else if !Requires::SingleNode.is_met(ctx.snapshot) || !ctx.snapshot.is_single() || node.adversary.is_some() {
+    } else if !ctx.ui.host.can(Capability::NodeRequests) || !ctx.ui.is_single() || node.adversary.is_some() {
         Some("No peer is connected.")
     } else if !node.bans.is_empty() || node.absent_peers.iter().any(|peer| peer.has_banned_node()) {
         Some("The nodes reconnect a few seconds after the ban ends.")

@@ -2,11 +2,11 @@
 
 use crate::canvas::layout;
 use crate::canvas::line_writer::width;
-use crate::keys::{Action, Requires};
+use crate::keys::Action;
 use crate::state::{Hit, RenderContext};
 use crate::widgets::list::Cursor;
 use ratatui::layout::Rect;
-use rumormill_scenario::state::model::FaultLine;
+use rumormill_scenario::state::model::{Capability, FaultLine};
 use rumormill_scenario::values::format;
 use std::time::Duration;
 
@@ -44,7 +44,7 @@ pub(crate) fn list(ctx: &mut RenderContext<'_>, area: Rect, cursor: &mut Cursor<
     let inside = ctx.frame(area, "Active faults", &faults.len().to_string());
     if faults.is_empty() {
         let hint = match ctx.key_label(Action::Menu) {
-            Some(key) if Requires::Faults.is_met(ctx.snapshot) => format!("none: press {key} to choose one"),
+            Some(key) if ctx.ui.host.can(Capability::Faults) => format!("none: press {key} to choose one"),
             _ => "none".to_owned(),
         };
         return ctx.placeholder(inside, &hint);

@@ -86,7 +86,7 @@ pub(super) fn draw_row(ctx: &mut RenderContext<'_>, area: Rect, relay: &Relay, i
 fn draw_columns(ctx: &mut RenderContext<'_>, rest: Rect, relay: &Relay, sentence: Sentence, is_short: bool) {
     let Sentence { mut words, remark, .. } = sentence;
     let theme = ctx.theme;
-    let is_single = ctx.snapshot.is_single();
+    let is_single = ctx.ui.is_single();
     if !is_traced(relay.kind) {
         return put(ctx, rest, &words);
     }
@@ -137,7 +137,7 @@ pub(super) fn path_of(ctx: &RenderContext<'_>, relay: &Relay, room: usize) -> Wo
     let stop = |name: &String| if name == Relay::GAP { (ctx.glyphs.ellipsis.to_owned(), label) } else { named(ctx, name) };
     let mut stops: Words = relay.path.iter().map(stop).collect();
     match &relay.sent_to[..] {
-        _ if !ctx.snapshot.is_single() => {}
+        _ if !ctx.ui.is_single() => {}
         [] => {}
         [name] => stops.push(named(ctx, name)),
         names => stops.push((format!("{} peers", names.len() as u64 + relay.unlisted_receivers), label)),
@@ -145,11 +145,11 @@ pub(super) fn path_of(ctx: &RenderContext<'_>, relay: &Relay, room: usize) -> Wo
     if stops.len() < 2 {
         let is_secret = ctx.snapshot.chain.iter().any(|block| block.is_secret && relay.is_of(block));
         stops.extend(is_secret.then(|| (" keeps it secret".to_owned(), label)));
-        return if ctx.snapshot.is_single() { Words::new() } else { stops };
+        return if ctx.ui.is_single() { Words::new() } else { stops };
     }
     let arrow = (format!(" {} ", ctx.glyphs.arrow), label);
     let fits = |stops: &Words| columns(stops) + stops.len().saturating_sub(1) * width(&arrow.0) <= room;
-    if stops.len() > 2 && !fits(&stops) && !ctx.snapshot.is_single() {
+    if stops.len() > 2 && !fits(&stops) && !ctx.ui.is_single() {
         stops[1] = (ctx.glyphs.ellipsis.to_owned(), label);
         while stops.len() > 3 && !fits(&stops) {
             stops.remove(2);
@@ -173,7 +173,7 @@ fn sentence(ctx: &RenderContext<'_>, relay: &Relay) -> Sentence {
         }
         RelayKind::Message if ctx.ui.play.deeds.is_yours(relay) => vec![("your message".to_owned(), theme.ok.bold())],
         RelayKind::Message => vec![plain(note)],
-        RelayKind::Reorg if let Some(reorg) = snapshot.reorg_of(relay).filter(|_| snapshot.is_single()) => {
+        RelayKind::Reorg if let Some(reorg) = snapshot.reorg_of(relay).filter(|_| ctx.ui.is_single()) => {
             let blocks = format::plural(reorg.deepest, "block", "blocks");
             vec![first, (format!(" dropped {blocks} after block {} for a branch with more work", reorg.fork), theme.warn)]
         }

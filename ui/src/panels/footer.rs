@@ -3,7 +3,6 @@
 use super::{faults, latest_action, problems};
 use crate::canvas::layout::{self, Size};
 use crate::canvas::line_writer::width;
-use crate::input::play_keys;
 use crate::input::popup::PopUp;
 use crate::keys::{Action, InputMode, KeyBinding, main_actions};
 use crate::state::input_line::InputLine;
@@ -12,7 +11,7 @@ use crate::state::{Hit, RenderContext, Switching, UiState};
 use crate::view_id::ViewId;
 use ratatui::layout::Rect;
 use rumormill_scenario::state::diagnosis::ProblemGroup;
-use rumormill_scenario::state::model::{ClockMode, NodeState, ProblemKind, RunKind, Severity};
+use rumormill_scenario::state::model::{Capability, ClockMode, HostKind, NodeState, ProblemKind, RunKind, Severity};
 use rumormill_scenario::values::shell;
 
 /// The keys that a screen puts into the footer.
@@ -53,8 +52,8 @@ pub(crate) fn has_use(ui: &UiState, action: Action) -> bool {
     let snapshot = &ui.snapshot;
     match action {
         Action::Left | Action::Right | Action::AllNodes | Action::Diagram if ui.listening().is_some() => false,
-        Action::Left | Action::Right | Action::AllNodes => !snapshot.is_single(),
-        Action::Show(view) => view.applies_to(snapshot),
+        Action::Left | Action::Right | Action::AllNodes => !ui.is_single(),
+        Action::Show(view) => view.applies_to(ui),
         Action::Undo => ui.next_undo().is_some(),
         Action::UndoSelected | Action::ClearFaults => !snapshot.faults.is_empty(),
         Action::Unban => ui.selected_node().is_some_and(|node| !node.bans.is_empty()),
@@ -63,14 +62,11 @@ pub(crate) fn has_use(ui: &UiState, action: Action) -> bool {
         Action::Describe => !snapshot.about.is_empty() || !snapshot.story.is_empty(),
         Action::Diagram => snapshot.sequence.is_some() && !(snapshot.is_chainless && ui.shows_diagram()),
         Action::PreviousStep | Action::NextStep => ui.has_steps(),
-        Action::Autoplay => snapshot.controls.pause && ui.has_steps(),
+        Action::Autoplay => ui.host.can(Capability::Pause) && ui.has_steps(),
         Action::Presets => ui.switching == Switching::Allowed,
         Action::NextCause => ui.shows_diagram(),
         Action::Pay | Action::Mine | Action::DoubleSpend | Action::HashPower => !snapshot.is_chainless,
-        Action::Spam => ui.host.takes(&play_keys::command(action, ui)),
-        Action::InvalidBlocks | Action::ForgedPayments | Action::Mining | Action::AllMining => {
-            ui.host.takes(&play_keys::command(action, ui)) && !snapshot.is_chainless
-        }
+        Action::InvalidBlocks | Action::ForgedPayments | Action::Mining | Action::AllMining => !snapshot.is_chainless,
         _ => true,
     }
 }
@@ -81,7 +77,7 @@ pub(crate) fn keys(ctx: &mut RenderContext<'_>, area: Rect, mode: InputMode, pop
         _ if ctx.ui.location.shows(Overlay::Menu) => MENU,
         InputMode::View(ViewId::Messages) if ctx.ui.listening().is_some() => CONVERSATION,
         InputMode::View(view) if view.is_links(ctx.snapshot) => LINKS,
-        _ => Offer { actions: main_actions(mode, ctx.snapshot, ctx.ui.shows_diagram()), names: &[] },
+        _ => Offer { actions: main_actions(mode, ctx.ui.host.is_replay, ctx.ui.is_single(), ctx.ui.shows_diagram()), names: &[] },
     };
     offered_keys(ctx, area, mode, popup, offer);
 }
@@ -91,13 +87,14 @@ pub(crate) fn offered_keys(ctx: &mut RenderContext<'_>, area: Rect, mode: InputM
     let (theme, set) = (ctx.theme, ctx.glyphs.set);
     let is_covered = ctx.is_covered;
     let gap = if Size::of(ctx.buf.area) == Size::Full { 3 } else { 2 };
-    let enabled =
-        || ctx.keys.bindings().iter().filter(|binding| !binding.keys.is_empty() && binding.is_enabled(mode, ctx.snapshot));
+    let enabled = || {
+        ctx.keys.bindings().iter().filter(|binding| !binding.keys.is_empty() && binding.is_enabled(mode, ctx.ui.key_context()))
+    };
     let has_use = |binding: &&KeyBinding| match binding.action {
         Action::Decrease | Action::Increase => popup.is_some_and(|popup| !popup.fields.is_empty()),
         Action::PreviousField | Action::NextField => popup.is_some_and(|popup| popup.fields.len() > 1),
         // A cluster's footers have no room to spare.
-        Action::Traffic => ctx.snapshot.seed.is_none() || mode == InputMode::View(ViewId::Payments),
+        Action::Traffic => ctx.ui.host.kind != HostKind::Cluster || mode == InputMode::View(ViewId::Payments),
         action => has_use(ctx.ui, action),
     };
     let undo = ctx.ui.next_undo().map(|next| format!("undo {}", next.name));
@@ -169,7 +166,7 @@ pub(crate) fn messages(
     let snapshot = ctx.snapshot;
     // The first view of a single node says how to get a peer.
     let all = ctx.ui.summary.assessment.problems();
-    let is_on_page = |group: &ProblemGroup| snapshot.is_single() && all.len() == 1 && group.problem.kind == ProblemKind::NoPeers;
+    let is_on_page = |group: &ProblemGroup| ctx.ui.is_single() && all.len() == 1 && group.problem.kind == ProblemKind::NoPeers;
     let worst = all.first().zip(view);
     // In a cluster, the user has caused the problems. Elsewhere they are news.
     let needs_attention = worst.is_some_and(|(group, _)| group.problem.severity > Severity::Notice);
@@ -212,7 +209,7 @@ fn suggestion(ctx: &RenderContext<'_>) -> Option<String> {
 /// Replaces the page until there is a node.
 pub(crate) fn starting(ctx: &mut RenderContext<'_>, area: Rect) {
     let (theme, glyphs, title) = (ctx.theme, ctx.glyphs, &ctx.snapshot.title);
-    let is_searching = ctx.snapshot.kind == RunKind::Watch && ctx.snapshot.controls.joining;
+    let is_searching = ctx.ui.host.kind == HostKind::Watch && ctx.ui.host.abilities.joining;
     let mut writer = ctx.line(area);
     if area.width > 24 {
         writer.skip(1).put("rumormill ", theme.title);

@@ -9,7 +9,7 @@ use ratatui::layout::Rect;
 use ratatui::style::{Modifier, Style};
 use rumormill_node::shared_sort::SharedSort;
 use rumormill_scenario::state::diagnosis::Status;
-use rumormill_scenario::state::model::{Clock, ClockMode, Known, Node, Reachability, Severity};
+use rumormill_scenario::state::model::{Capability, Clock, ClockMode, HostKind, Known, Node, Reachability, Severity};
 use rumormill_scenario::values::format;
 use std::cmp::Reverse;
 use std::time::Duration;
@@ -47,7 +47,7 @@ pub(crate) fn address_details(node: &Node) -> Vec<String> {
 /// The line at the top. `age` is how far back the page is. On narrow screens, the details of the title go first.
 pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, frozen: bool, age: Option<Duration>) {
     let snapshot = ctx.snapshot;
-    let (title, details) = match snapshot.nodes.first().filter(|_| snapshot.is_single()) {
+    let (title, details) = match snapshot.nodes.first().filter(|_| ctx.ui.is_single()) {
         Some(node) => (node.name.as_str(), address_details(node)),
         None => {
             let nodes = format::plural(snapshot.nodes.len() as u64, "node", "nodes");
@@ -131,7 +131,7 @@ pub(crate) fn title_line(
 pub(crate) fn clock(ctx: &RenderContext<'_>, frozen: bool, age: Option<Duration>) -> Vec<(String, Style)> {
     let (theme, snapshot, set) = (ctx.theme, ctx.snapshot, ctx.glyphs.set);
     let (clock, is_replay) = (snapshot.clock, snapshot.recording.is_some());
-    let node = snapshot.nodes.first().filter(|_| snapshot.is_single());
+    let node = snapshot.nodes.first().filter(|_| ctx.ui.is_single());
     let mut parts = Vec::new();
     if let Some(balance) = node.map(|node| node.lasting(format::coins(node.balance)))
         && balance != Known::Unknown
@@ -140,7 +140,7 @@ pub(crate) fn clock(ctx: &RenderContext<'_>, frozen: bool, age: Option<Duration>
         parts.push((format!("balance {balance}"), style));
     }
     // Most clusters pay from the start.
-    if snapshot.sends_sample_payments && snapshot.seed.is_none() {
+    if snapshot.sends_sample_payments && ctx.ui.host.kind != HostKind::Cluster {
         parts.push(("traffic on".to_owned(), theme.busy));
     }
     let mode = match clock.mode {
@@ -148,7 +148,9 @@ pub(crate) fn clock(ctx: &RenderContext<'_>, frozen: bool, age: Option<Duration>
         ClockMode::Paused => Some((format!("{} paused", ctx.glyphs.paused), theme.busy)),
         ClockMode::Ended => Some((format!("{} ended", set.choose("■", "#")), theme.busy)),
         ClockMode::Live if is_replay => Some((format!("{} replay {}", ctx.glyphs.play, speed(clock)), theme.label)),
-        ClockMode::Live => snapshot.controls.speed.then(|| (format!("{} {}", ctx.glyphs.play, speed(clock)), theme.label)),
+        ClockMode::Live => {
+            ctx.ui.host.can(Capability::Speed).then(|| (format!("{} {}", ctx.glyphs.play, speed(clock)), theme.label))
+        }
     };
     parts.extend(mode);
     parts.push(match node {
@@ -182,13 +184,14 @@ pub(crate) fn tabs(ctx: &mut RenderContext<'_>, area: Rect, current: ViewId) {
     let faults = ctx.snapshot.faults.len() as u64;
     let snapshot = ctx.snapshot;
     let is_indented = !has_names || fits(4);
+    let ui = ctx.ui;
     let mut writer = ctx.line(area);
     writer.skip(usize::from(is_indented));
     let mut hits = Vec::new();
     hits.extend(stage.map(|text| (writer.area_of(|writer| writer.put(&text, theme.accent)), Hit::Action(Action::Stage))));
     for view in views.iter().copied() {
         let (digit, name) = (view.digit(), view.title(snapshot));
-        let style = if view.applies_to(snapshot) { theme.label } else { theme.border };
+        let style = if view.applies_to(ui) { theme.label } else { theme.border };
         let (text, style) = match view == current {
             true => (format!("{open}{digit} {name}{close}"), theme.tab),
             false if has_names => (format!(" {digit} {name}{padding}"), style),

@@ -29,7 +29,7 @@ pub(crate) fn has_lagged(ui: &UiState) -> bool {
 
 pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, node: &Node) {
     let theme = ctx.theme;
-    let title = if ctx.snapshot.is_single() { "Blocks behind".to_owned() } else { format!("How far {} is behind", node.name) };
+    let title = if ctx.ui.is_single() { "Blocks behind".to_owned() } else { format!("How far {} is behind", node.name) };
     let now = node.is_running().then(|| format!("now {}", format::exact(node.missing_blocks())));
     let note = ctx.join([now, Some(format!("last {} minutes", LAG_HISTORY.as_secs() / 60))]);
     let inside = layout::inset(ctx.frame(area, &title, &note));

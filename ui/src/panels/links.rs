@@ -8,7 +8,7 @@ use crate::widgets::table::{self, Cell, Column};
 use ratatui::layout::Rect;
 use rumormill_node::shared_sort::SharedSort;
 use rumormill_scenario::state::diagnosis::LinkTrouble;
-use rumormill_scenario::state::model::{Link, LinkConditions, LinkEnd, Snapshot};
+use rumormill_scenario::state::model::{Capability, Link, LinkConditions, LinkEnd, Snapshot};
 use rumormill_scenario::values::format;
 use std::array;
 use std::collections::BTreeSet;
@@ -154,7 +154,8 @@ impl Links {
         let links = sorted(ctx.ui);
         let changed = links.iter().filter(|(change, _)| *change != Change::None).count();
         // A class that you only look at has no configured links.
-        let is_measured_only = !snapshot.controls.faults && snapshot.links.iter().all(|link| link.configured.is_none());
+        let is_measured_only =
+            !ctx.ui.host.can(Capability::Faults) && snapshot.links.iter().all(|link| link.configured.is_none());
         let note = if is_measured_only {
             format::plural(links.len() as u64, "link", "links")
         } else {

@@ -38,11 +38,11 @@ pub(crate) fn entries(keys: &KeyMap, ui: &UiState) -> Vec<Entry> {
         for binding in keys.bindings() {
             let Some(entry) = binding.menu.filter(|entry| entry.group == *group) else { continue };
             let action = binding.action;
-            if !binding.is_enabled(mode, &ui.snapshot) || !has_use(ui, action) || !suits_selection(action, *group, ui) {
+            if !binding.is_enabled(mode, ui.key_context()) || !has_use(ui, action) || !suits_selection(action, *group, ui) {
                 continue;
             }
 
-            let key = binding.keys.iter().copied().find(|key| keys.lookup(*key, mode, &ui.snapshot) == Some(action));
+            let key = binding.keys.iter().copied().find(|key| keys.lookup(*key, mode, ui.key_context()) == Some(action));
             let wording = entry.opposite.filter(|_| is_in_effect(action, ui)).unwrap_or(entry.wording);
             let mut label = wording.label.to_owned();
             let mut advice = wording.advice.to_owned();
@@ -67,10 +67,15 @@ fn suits_selection(action: Action, group: Group, ui: &UiState) -> bool {
     }
     match action {
         Action::ToggleLink => other_marked(ui).is_some(),
-        Action::Ban | Action::Disconnect => ui.peer.is_some(),
+        Action::Ban => ui.peer.is_some() && !is_peer_banned(ui),
+        Action::Disconnect => ui.peer.is_some(),
         Action::Forget => ui.selected_node().is_some_and(|node| !node.absent_peers.is_empty()),
         _ => true,
     }
+}
+
+fn is_peer_banned(ui: &UiState) -> bool {
+    ui.selected_node().is_some_and(|node| node.bans.iter().any(|ban| ui.peer.as_ref() == Some(&ban.id)))
 }
 
 fn other_marked(ui: &UiState) -> Option<u32> {
@@ -234,12 +239,12 @@ fn draw_row(ctx: &mut RenderContext<'_>, at: Rect, row: Row, entries: &[Entry], 
 
 fn title(ui: &UiState) -> String {
     let snapshot = &ui.snapshot;
-    let name = if snapshot.is_single() { "your node".into() } else { snapshot.node_name(ui.node) };
+    let name = if ui.is_single() { "your node".into() } else { snapshot.node_name(ui.node) };
     if let Some(other) = ui.here().link_to {
         return format!("What should happen to the link {name}-{}?", snapshot.node_name(other));
     }
 
-    let shows_peer = ui.view() == ViewId::Peers || snapshot.is_single();
+    let shows_peer = ui.view() == ViewId::Peers || ui.is_single();
     let rows = ui.selected_node().filter(|_| shows_peer).map(PeerRow::all).unwrap_or_default();
     match rows.iter().find(|row| ui.peer.as_deref() == Some(row.key())) {
         Some(peer) => format!("What should {name} do? Its selected peer is {}", peer.name()),

@@ -4,7 +4,6 @@ use super::relays::contains;
 use crate::canvas::layout;
 use crate::canvas::line_writer::wrap;
 use crate::input::payment::original;
-use crate::keys::Requires;
 use crate::state::{Hit, RenderContext, UiState};
 use crate::widgets::frame::filter_note;
 use crate::widgets::list::{Cursor, Scroll};
@@ -13,7 +12,7 @@ use ratatui::style::Style;
 use rumormill_node::shared_sort::SharedSort;
 use rumormill_node::small_map::SmallMap;
 use rumormill_scenario::state::describe_status;
-use rumormill_scenario::state::model::{AccountId, Involvement, Payment, PaymentStatus, Snapshot, TxId};
+use rumormill_scenario::state::model::{AccountId, Capability, Involvement, Payment, PaymentStatus, Snapshot, TxId};
 use rumormill_scenario::values::format;
 use std::cmp::Reverse;
 use std::time::Duration;
@@ -55,7 +54,7 @@ impl Payments {
             versions.shared_sort_by_key(|version| (snapshot.confirmations(version) == 0, version.status.rival().is_some()));
         }
 
-        let own = own_account(snapshot);
+        let own = own_account(ui);
         groups.shared_sort_by_key(|versions| Reverse(rank(versions, own, snapshot.clock.elapsed)));
         groups.concat()
     }
@@ -87,8 +86,10 @@ impl Payments {
         if payments.is_empty() {
             let text = match self.filter.is_empty() {
                 false => "no match; Esc clears the filter",
-                true if Requires::Traffic.is_met(snapshot) => "none yet; $ opens a form to pay, and T starts automatic payments",
-                true if Requires::Peers.is_met(snapshot) => "none yet; $ opens a form to pay",
+                true if ctx.ui.host.can(Capability::Traffic) => {
+                    "none yet; $ opens a form to pay, and T starts automatic payments"
+                }
+                true if ctx.ui.host.can(Capability::NodeRequests) => "none yet; $ opens a form to pay",
                 true => "none yet",
             };
             return ctx.placeholder(inside, text);
@@ -130,11 +131,11 @@ impl Payments {
     }
 }
 
-fn own_account(snapshot: &Snapshot) -> Option<AccountId> {
-    if !snapshot.is_single() {
+fn own_account(ui: &UiState) -> Option<AccountId> {
+    if !ui.is_single() {
         return None;
     }
-    snapshot.nodes.first()?.id.parse().ok()
+    ui.snapshot.nodes.first()?.id.parse().ok()
 }
 
 /// What moves a payment up in the list, the strongest reason first.
@@ -266,7 +267,7 @@ impl Balances {
             ctx.line(at).skip(2).left(names, name, color).right(BALANCE, &balance, style);
             ctx.finish_row(at, ctx.active && position == selected, Hit::Node(node.index));
         }
-        let peers = snapshot.nodes.iter().flat_map(|node| &node.peers).filter(|_| snapshot.is_single());
+        let peers = snapshot.nodes.iter().flat_map(|node| &node.peers).filter(|_| ctx.ui.is_single());
         for (row, (name, balance)) in peers.filter_map(|peer| Some((&peer.name, peer.balance?))).enumerate() {
             let color = ctx.name_style(name);
             ctx.line(layout::row(inside, row + 1)).skip(2).left(names, name, color).right(

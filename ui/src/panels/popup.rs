@@ -7,7 +7,7 @@ use crate::keys::Action;
 use crate::state::{Hit, RenderContext};
 use crate::widgets::list::{self, Scroll};
 use ratatui::layout::Rect;
-use rumormill_scenario::state::model::HostCommand;
+use rumormill_scenario::state::model::{HostCommand, NodeRequest};
 
 const MIN_WIDTH: u16 = 46;
 /// Rows around the fields: frame, help, keys and gaps.
@@ -60,7 +60,11 @@ pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, popup: &PopUp) {
     let verb = if popup.fields.is_empty() { " confirms" } else { " applies" };
     let confirm = writer.skip(2).area_of(|writer| writer.put("Enter", theme.title).put(verb, theme.label));
     // To cancel is what such a pop-up may confirm.
-    let verb = if matches!(popup.command(), Some(HostCommand::Replace { .. })) { " goes back" } else { " cancels" };
+    let verb = if matches!(popup.command(), Some(HostCommand::Node(_, NodeRequest::Replace { .. }))) {
+        " goes back"
+    } else {
+        " cancels"
+    };
     let cancel = writer.skip(3).area_of(|writer| writer.put("Esc", theme.title).put(verb, theme.label));
     ctx.hit(confirm, Hit::Action(Action::Confirm));
     ctx.hit(cancel, Hit::Action(Action::Cancel));

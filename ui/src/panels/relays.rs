@@ -9,7 +9,7 @@ use crate::widgets::list::Cursor;
 use ratatui::layout::Rect;
 use rumormill_node::shared_sort::SharedSort;
 use rumormill_scenario::limits::MAX_SAMPLE_PAYMENT;
-use rumormill_scenario::state::model::{Node, NodeState, Payment, Relay, RelayKind, Snapshot};
+use rumormill_scenario::state::model::{Node, NodeState, Payment, Relay, RelayKind};
 use std::borrow::Cow;
 use std::iter::successors;
 use std::time::Duration;
@@ -34,10 +34,10 @@ fn matches(relay: &Relay, filter: &str) -> bool {
 
 /// Whether a short list has a row for a payment. Those of users, of a timeline and of attackers have one. Generated traffic would
 /// displace all else in a cluster; a single node shows it until it is in a block.
-fn is_notable(snapshot: &Snapshot, payment: &Payment) -> bool {
-    let is_attacker = payment.sent_by.and_then(|node| snapshot.node(node)).is_some_and(Node::hides_blocks);
+fn is_notable(ui: &UiState, payment: &Payment) -> bool {
+    let is_attacker = payment.sent_by.and_then(|node| ui.snapshot.node(node)).is_some_and(Node::hides_blocks);
     let is_for_user = payment.is_received && payment.transfer.amount > MAX_SAMPLE_PAYMENT;
-    payment.is_kept || is_attacker || snapshot.is_single() && (is_for_user || payment.status.is_open())
+    payment.is_kept || is_attacker || ui.is_single() && (is_for_user || payment.status.is_open())
 }
 
 /// The messages of the snapshot, and those of the user that it no longer has, newest first.
@@ -55,7 +55,7 @@ fn with_yours(ui: &UiState) -> Vec<&Relay> {
 fn as_seen<'a>(ui: &UiState, relay: &'a Relay) -> Cow<'a, Relay> {
     let hop_of = |node: u32| relay.hops.iter().find(|hop| hop.node == node);
     let Some(arrival) = ui.shown_node().and_then(hop_of) else { return Cow::Borrowed(relay) };
-    if ui.snapshot.is_single() {
+    if ui.is_single() {
         return Cow::Borrowed(relay);
     }
 
@@ -113,9 +113,9 @@ impl Relays {
             _ if ui.play.deeds.is_yours(relay) => false,
             RelayKind::Peers => true,
             RelayKind::Transaction if self.is_short => {
-                !feed::payment_of(ui, relay).is_some_and(|payment| is_notable(&ui.snapshot, payment))
+                !feed::payment_of(ui, relay).is_some_and(|payment| is_notable(ui, payment))
             }
-            RelayKind::Connect | RelayKind::Disconnect if !ui.snapshot.is_single() => true,
+            RelayKind::Connect | RelayKind::Disconnect if !ui.is_single() => true,
             kind => self.is_short && !feed::is_traced(kind),
         };
         let is_kind =
@@ -125,7 +125,7 @@ impl Relays {
         if self.is_short && self.filter.is_empty() {
             rumors::thin_out(ui, &mut matching, self.rows);
         }
-        if ui.snapshot.is_single() {
+        if ui.is_single() {
             // The payments that a user waits for, or was warned of, come first.
             let now = ui.snapshot.clock.elapsed;
             matching.shared_sort_by_key(|relay| !feed::payment_of(ui, relay).is_some_and(|payment| payment.needs_attention(now)));
@@ -180,7 +180,7 @@ impl Relays {
         let (selected, visible) = self.cursor.visible(self.rows, &matching, |relay| relay_key(relay));
         let note = ctx.join([
             self.kind.map(|kind| kind.into_str().to_owned()),
-            ctx.ui.shown_node().filter(|_| !snapshot.is_single()).map(|node| format!("through {}", snapshot.node_name(node))),
+            ctx.ui.shown_node().filter(|_| !ctx.ui.is_single()).map(|node| format!("through {}", snapshot.node_name(node))),
             filter_note(&self.filter),
         ]);
         let inside = ctx.frame(area, "Relayed messages", &note);

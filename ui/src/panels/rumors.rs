@@ -62,7 +62,7 @@ pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, relay: &Relay, sende
 /// A single node only knows the peer that a rumor has come through.
 fn route(ctx: &RenderContext<'_>, relay: &Relay, room: usize) -> Words {
     match &relay.path[..] {
-        [peer, _] if ctx.snapshot.is_single() => vec![("via ".to_owned(), ctx.theme.label), feed::named(ctx, peer)],
+        [peer, _] if ctx.ui.is_single() => vec![("via ".to_owned(), ctx.theme.label), feed::named(ctx, peer)],
         _ => feed::path_of(ctx, relay, room),
     }
 }

@@ -77,7 +77,7 @@ fn missing(snapshot: &Snapshot, relay: &Relay) -> String {
 pub(crate) fn height(ctx: &RenderContext<'_>, relay: &Relay) -> u16 {
     /// The summary, the titles, a gap and a note; and all that is known about a message at a single node.
     const OTHER_ROWS: usize = 6;
-    let hops = if ctx.snapshot.is_single() || relay.hops.is_empty() { 0 } else { ctx.snapshot.nodes.len().max(relay.hops.len()) };
+    let hops = if ctx.ui.is_single() || relay.hops.is_empty() { 0 } else { ctx.snapshot.nodes.len().max(relay.hops.len()) };
     list::rows(hops + OTHER_ROWS, Size::of(ctx.buf.area).border_rows())
 }
 
@@ -86,7 +86,7 @@ pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, relay: &Relay, scrol
     let height = relay.height.map(|height| format!("{height} ")).unwrap_or_default();
     let title = format!("{} {height}{}", relay.kind.into_str(), relay.id);
     let inside = ctx.frame(area, title.trim_end(), "Esc goes back");
-    if ctx.snapshot.is_single() {
+    if ctx.ui.is_single() {
         return feed::draw_details(ctx, inside, relay);
     }
     let (head, rest) = layout::top(inside, if inside.height > 4 { 2 } else { 1 });

@@ -12,7 +12,7 @@ use crate::state::input_line::InputLine;
 use crate::widgets::list::{Scroll, row_step};
 use preview::Preview;
 use rumormill_scenario::preset::gallery::{self, Choice, Group};
-use rumormill_scenario::state::model::HostCommand;
+use rumormill_scenario::state::model::{HostCommand, PlaybackRequest};
 
 /// Entries by which a page key moves.
 const PAGE: u16 = 10;
@@ -65,7 +65,7 @@ impl Picker {
         }
 
         match action {
-            Action::Quit => return Outcome::Send(HostCommand::Quit),
+            Action::Quit => return Outcome::Send(HostCommand::Playback(PlaybackRequest::Quit)),
             Action::Back | Action::Presets if self.search.text().is_empty() => return Outcome::Back,
             Action::Back | Action::Presets | Action::CancelInput => {
                 self.search = InputLine::default();

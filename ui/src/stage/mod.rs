@@ -13,7 +13,7 @@ mod search;
 pub(crate) use draw::ShownStage;
 pub(crate) use keys::enter_or_leave;
 
-use crate::keys::Requires;
+use crate::keys::KeyContext;
 use crate::state::UiState;
 use crate::state::location::{Overlay, Screen};
 use crate::view_id::ViewId;
@@ -45,7 +45,7 @@ impl StageState {
             }
         }
 
-        if ui.stage().is_none() || !Requires::CopiedBlocks.is_met(next) {
+        if ui.stage().is_none() || !KeyContext::new(ui.host, next).has_copied_blocks {
             self.close_input();
         }
     }
@@ -78,7 +78,7 @@ impl StageState {
     }
 
     fn shown_copy(&self, ui: &UiState) -> Option<&ChainCopy> {
-        if ui.stage().is_none() || !Requires::CopiedBlocks.is_met(&ui.snapshot) {
+        if ui.stage().is_none() || !ui.key_context().has_copied_blocks {
             return None;
         }
         self.copy.as_ref()

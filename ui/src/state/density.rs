@@ -3,7 +3,7 @@
 //! The answer changes the picture, so it must not change with each link that comes or goes. A network is dense as soon as it has too
 //! many. It is sparse again only after it has had far fewer for a while.
 
-use rumormill_scenario::state::model::{LinkEnd, Snapshot};
+use rumormill_scenario::state::model::{HostKind, LinkEnd, Snapshot};
 use std::time::Duration;
 
 /// This many lines can be followed in any network.
@@ -20,9 +20,9 @@ pub(crate) struct Density {
 }
 
 impl Density {
-    pub(crate) fn update(&mut self, snapshot: &Snapshot) {
+    pub(crate) fn update(&mut self, snapshot: &Snapshot, host: HostKind) {
         // All members of a class report to its dashboard, n0. Those links aren't drawn.
-        let has_reports = snapshot.ranking.is_some();
+        let has_reports = host == HostKind::Class;
         let between_nodes = snapshot.links.iter().filter(|link| matches!(link.to, LinkEnd::Node(_)));
         let links = between_nodes.filter(|link| !has_reports || link.from != 0).count();
         self.count(snapshot.nodes.len(), links, snapshot.clock.elapsed);

@@ -3,7 +3,6 @@
 mod condition;
 pub(crate) mod deeds;
 mod density;
-pub(crate) mod host;
 pub(crate) mod impairments;
 pub(crate) mod input_line;
 pub(crate) mod listening;
@@ -24,13 +23,12 @@ pub(crate) use rumormill_scenario::state::diagnosis::Condition;
 
 use crate::canvas::layout;
 use crate::canvas::line_writer::{LineWriter, width};
-use crate::keys::{Action, InputMode, KeyMap};
+use crate::keys::{Action, InputMode, KeyContext, KeyMap};
 use crate::style::glyphs::Glyphs;
 use crate::style::theme::{Theme, Tint};
 use crate::view_id::{Panel, ViewId};
 use deeds::{Deeds, latest_view};
 use density::Density;
-use host::Host;
 use impairments::Impairments;
 use listening::Listening;
 use location::{Location, Screen, Visit};
@@ -47,8 +45,8 @@ use rumormill_node::small_map::SmallMap;
 use rumormill_scenario::preset::Stage;
 use rumormill_scenario::state::diagnosis::Assessment;
 use rumormill_scenario::state::model::{
-    Answer, ChainBlock, FaultKind, HostCommand, HostStatus, MessageCount, Node, Past, Payment, Relay, RelayKind, RunKind,
-    Sequence, Severity, Snapshot, SyncDetails, Totals, Undoable,
+    Answer, ChainBlock, FaultKind, Host, HostCommand, HostKind, HostStatus, MessageCount, Node, NodeRequest, Past, Payment,
+    Relay, RelayKind, RunKind, Sequence, Severity, Snapshot, SyncDetails, Totals, UndoTarget, Undoable,
 };
 use rumormill_scenario::values::format;
 use spotlight::Spotlight;
@@ -92,8 +90,8 @@ pub(crate) struct UiState {
     pub networks: Networks,
     pub time_zone: TimeZone,
     pub switching: Switching,
-    pub host: Host,
     /// As of the shown snapshot.
+    pub host: Host,
     pub host_status: Arc<HostStatus>,
     /// The totals and the messages by kind when the counters were reset.
     counted_before: Option<(Totals, Vec<MessageCount>)>,
@@ -206,6 +204,7 @@ impl UiState {
     pub(crate) fn show(&mut self, latest: Arc<Snapshot>) {
         let mut snapshot = self.networks.update(&latest, &self.pasts);
         self.latest = latest;
+        self.host = Host { commands: self.host.commands, ..self.host_status.identity(&snapshot) };
         if let Some((totals, messages)) = &self.counted_before {
             let snapshot = Arc::make_mut(&mut snapshot);
             snapshot.totals.subtract(totals);
@@ -227,8 +226,8 @@ impl UiState {
         if self.planned == 0 || snapshot.kind == RunKind::Watch {
             self.planned = snapshot.nodes.len();
         }
-        self.density.update(&snapshot);
-        self.play.deeds.follow(&snapshot, &self.summary.assessment);
+        self.density.update(&snapshot, self.host.kind);
+        self.play.deeds.follow(&snapshot, self.host, &self.summary.assessment);
         self.play.retarget.update(&snapshot);
         self.play.impairments.update(&snapshot);
         self.spread.catch_up_with_note(&snapshot);
@@ -236,7 +235,7 @@ impl UiState {
         let most_peers = snapshot.nodes.iter().map(listed_peers).max().unwrap_or(0);
         self.node_room.update(snapshot.nodes.len(), snapshot.clock.elapsed);
         self.peer_room.update(most_peers, snapshot.clock.elapsed);
-        self.tints.update(&snapshot, self.planned);
+        self.tints.update(&snapshot, self.host, self.planned);
         self.location.follow(&snapshot);
         self.snapshot = snapshot;
         if self.snapshot.node(self.node).is_none() {
@@ -244,6 +243,15 @@ impl UiState {
             self.location.deselect_links();
         }
         self.keep_a_peer_selected();
+    }
+
+    /// Whether this is the dashboard of one node in a network of others.
+    pub(crate) fn is_single(&self) -> bool {
+        self.host.is_single(self.snapshot.nodes.len())
+    }
+
+    pub(crate) fn key_context(&self) -> KeyContext {
+        KeyContext::new(self.host, &self.snapshot)
     }
 
     /// The past of the shown network, unless the program gives only snapshots.
@@ -254,9 +262,12 @@ impl UiState {
     /// Prepares for the outcome of a command.
     pub(crate) fn await_outcome(&mut self, command: &HostCommand) {
         if command.changes_network() {
-            self.play.retarget.prepare(&self.snapshot);
+            // Only a cluster knows all miners.
+            if self.host.kind == HostKind::Cluster {
+                self.play.retarget.prepare(&self.snapshot);
+            }
             self.play.awaits_answer = true;
-            self.play.has_acted |= !matches!(command, HostCommand::Connect { .. });
+            self.play.has_acted |= !matches!(command, HostCommand::Node(_, NodeRequest::Connect { .. }));
         }
     }
 
@@ -273,9 +284,9 @@ impl UiState {
     /// The command that undoes it. Somebody who is faster than the screen means their latest action instead.
     pub(crate) fn undo_command(&self) -> HostCommand {
         if self.play.awaits_answer {
-            return HostCommand::UndoLatest(None);
+            return HostCommand::undo(UndoTarget::Latest(None));
         }
-        HostCommand::UndoLatest(self.next_undo().and_then(|offered| offered.id))
+        HostCommand::undo(UndoTarget::Latest(self.next_undo().and_then(|offered| offered.id)))
     }
 
     /// Forgets what belongs to an earlier run, or to a later moment of a replay.
@@ -533,14 +544,14 @@ impl RenderContext<'_> {
 
     /// The first key of an action that the run supports.
     pub(crate) fn key_label(&self, action: Action) -> Option<String> {
-        self.keys.label(action, self.snapshot, self.glyphs.set)
+        self.keys.label(action, self.ui.key_context(), self.glyphs.set)
     }
 
     /// The number of nodes that tables leave room for. A cluster has room for one more than it began with, and then grows in steps.
     pub(crate) fn expected_nodes(&self) -> usize {
         let snapshot = self.snapshot;
         let room = self.ui.node_room.rows();
-        let is_open = snapshot.controls.joining || snapshot.ranking.is_some();
+        let is_open = self.ui.host.abilities.joining || self.ui.host.kind == HostKind::Class;
         let planned = if is_open { self.ui.planned.max(7) + 1 } else { self.ui.planned + 1 };
         if snapshot.kind == RunKind::Watch || snapshot.nodes.len() > planned { room.max(snapshot.nodes.len()) } else { planned }
     }
@@ -581,7 +592,7 @@ impl RenderContext<'_> {
 
     /// `Peers of n3`, or just `Peers` for a single node.
     pub(crate) fn title_of(&self, title: &str, node: &Node) -> String {
-        if self.snapshot.is_single() { title.to_owned() } else { format!("{title} of {}", node.name) }
+        if self.ui.is_single() { title.to_owned() } else { format!("{title} of {}", node.name) }
     }
 
     /// `node 3 of 8`; empty for a single node.

@@ -24,8 +24,7 @@ pub(crate) struct Retarget {
 impl Retarget {
     /// The user is about to change the run in this snapshot.
     pub(crate) fn prepare(&mut self, snapshot: &Snapshot) {
-        // Only a cluster knows all miners.
-        if self.usual_pace.is_none() && snapshot.seed.is_some() {
+        if self.usual_pace.is_none() {
             self.usual_pace = pace(snapshot);
             self.hash_rate = hash_rate(snapshot);
         }

@@ -3,7 +3,7 @@
 use crate::style::palette::NODE_COLORS;
 use crate::style::theme::Tint;
 use rumormill_node::small_map::SmallMap;
-use rumormill_scenario::state::model::{AccountId, Node, RunKind, Snapshot};
+use rumormill_scenario::state::model::{AccountId, Host, HostKind, Node, Snapshot};
 use std::collections::BTreeSet;
 use std::net::SocketAddr;
 
@@ -41,13 +41,14 @@ impl Tints {
     }
 
     /// `planned` is the number of nodes that the run began with. Nodes that are added do not change the colors of the others.
-    pub(crate) fn update(&mut self, snapshot: &Snapshot, planned: usize) {
-        if !snapshot.is_single() && snapshot.kind != RunKind::Watch {
+    pub(crate) fn update(&mut self, snapshot: &Snapshot, host: Host, planned: usize) {
+        let is_single = host.is_single(snapshot.nodes.len());
+        if !is_single && host.kind != HostKind::Watch {
             self.by_name = of_cluster(&snapshot.nodes, planned);
             return;
         }
 
-        let all = real_nodes(snapshot);
+        let all = real_nodes(snapshot, is_single);
         for seen in &all {
             if !matches!(self.get(seen.name), Tint::Numbered(_)) {
                 self.add(seen, &all);
@@ -55,7 +56,7 @@ impl Tints {
         }
         self.forget_oldest(&all);
 
-        if snapshot.is_single() {
+        if is_single {
             self.by_name.extend(snapshot.nodes.iter().map(|node| (node.name.clone(), Tint::Own)));
         }
     }
@@ -113,13 +114,13 @@ impl Seen<'_> {
 }
 
 /// Peers come first, so that a node that listens on all interfaces has the color that its peers give it.
-fn real_nodes(snapshot: &Snapshot) -> Vec<Seen<'_>> {
+fn real_nodes(snapshot: &Snapshot, is_single: bool) -> Vec<Seen<'_>> {
     let mut all = Vec::new();
     for peer in snapshot.nodes.iter().flat_map(|node| &node.peers).filter(|peer| peer.is_ready) {
         all.push(Seen { name: &peer.name, id: &peer.id, address: &peer.address, has_left: false });
     }
 
-    if !snapshot.is_single() {
+    if !is_single {
         for node in &snapshot.nodes {
             all.push(Seen { name: &node.name, id: &node.id, address: &node.address, has_left: false });
         }
@@ -147,7 +148,7 @@ fn of_cluster(nodes: &[Node], planned: usize) -> SmallMap<String, Tint> {
 mod tests {
     use super::*;
     use rumormill_node::proto::Event;
-    use rumormill_scenario::state::model::Direction;
+    use rumormill_scenario::state::model::{Direction, RunKind};
     use rumormill_scenario::testing::run::{Run, id};
     use rumormill_scenario::testing::snapshots;
 
@@ -160,7 +161,8 @@ mod tests {
             let mut tints = Tints::default();
             for peer in order {
                 run.connect_end(100, 0, id(*peer), (*peer).into(), Direction::Inbound);
-                tints.update(&run.snapshot(200), 1);
+                let snapshot = run.snapshot(200);
+                tints.update(&snapshot, Host::deduced_from(&snapshot), 1);
             }
             [":8003", ":8004"].map(|name| tints.get(name))
         };
@@ -202,7 +204,7 @@ mod tests {
     #[test]
     fn peers_share_no_color_while_others_are_free() {
         let mut tints = Tints::default();
-        tints.update(&with_peers(0..=NODE_COLORS), 1);
+        tints.update(&with_peers(0..=NODE_COLORS), Host::single_node(), 1);
 
         let colors: Vec<Tint> = (0..NODE_COLORS).map(|number| tints.get(&format!("p{number}"))).collect();
         for color in 0..NODE_COLORS {
@@ -214,14 +216,14 @@ mod tests {
     #[test]
     fn peer_keeps_its_color_through_an_absence_many_visitors_and_a_new_name() {
         let mut tints = Tints::default();
-        tints.update(&with_peers([0, 1]), 1);
+        tints.update(&with_peers([0, 1]), Host::single_node(), 1);
         let color = tints.get("p1");
 
-        tints.update(&with_peers([0, 2]), 1);
+        tints.update(&with_peers([0, 2]), Host::single_node(), 1);
         assert_ne!(tints.get("p2"), color);
 
         for visitor in 3..2 * REMEMBERED_PEERS {
-            tints.update(&with_peers([visitor, 1]), 1);
+            tints.update(&with_peers([visitor, 1]), Host::single_node(), 1);
             assert_eq!(tints.get("p1"), color);
             assert_ne!(tints.get(&format!("p{visitor}")), color);
         }
@@ -229,7 +231,7 @@ mod tests {
 
         let mut renamed = with_peers([1]);
         renamed.nodes[0].peers[0].name = "bob".to_owned();
-        tints.update(&renamed, 1);
+        tints.update(&renamed, Host::single_node(), 1);
         assert_eq!(tints.get("bob"), color);
     }
 }

@@ -1,11 +1,11 @@
 //! Runs the dashboard for a program that takes released commands.
 
 use super::{Program, open};
-use crate::app::compat::{RUN_COMMAND_HOST, USER_COMMAND_HOST, to_run_command};
+use crate::app::compat::to_run_command;
 use crate::app::options::Options;
 use crate::state::Switching;
 use rumormill_scenario::preset::gallery::Choice;
-use rumormill_scenario::state::model::{HostCommand, RunCommand, RunSnapshot, Snapshot, UserCommand};
+use rumormill_scenario::state::model::{CommandSet, HostCommand, RunCommand, RunSnapshot, Snapshot, UserCommand};
 use std::io;
 use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
@@ -31,7 +31,7 @@ pub fn show(
     mut on_suspend: impl FnMut(),
 ) -> io::Result<Option<Choice>> {
     let program = Program {
-        host: RUN_COMMAND_HOST,
+        commands: CommandSet::Extended,
         latest: &mut latest,
         should_stop,
         on_command: &mut |command: HostCommand, shown: &Snapshot| {
@@ -56,7 +56,7 @@ pub fn run(
     mut on_suspend: impl FnMut(),
 ) -> io::Result<()> {
     let program = Program {
-        host: USER_COMMAND_HOST,
+        commands: CommandSet::Basic,
         latest: &mut || latest().map(RunSnapshot::from),
         should_stop,
         on_command: &mut |command: HostCommand, shown: &Snapshot| {

@@ -14,7 +14,6 @@ use crate::app::App;
 use crate::app::options::Options;
 use crate::keys::{Action, Gesture};
 use crate::state::Switching;
-use crate::state::host::Host;
 use crate::style::palette::ColorDepth;
 use crate::style::theme::ThemeName;
 use keyboard::Keyboard;
@@ -25,7 +24,7 @@ use ratatui::crossterm::{cursor, execute, queue, terminal};
 use ratatui::layout::Rect;
 use ratatui::{Terminal, TerminalOptions, Viewport};
 use rumormill_scenario::preset::gallery::Choice;
-use rumormill_scenario::state::model::{HostCommand, RunSnapshot, Snapshot};
+use rumormill_scenario::state::model::{CommandSet, HostCommand, PlaybackRequest, RunSnapshot, Snapshot};
 use std::env;
 use std::io::{self, IsTerminal as _, Write};
 use std::ops::ControlFlow;
@@ -136,7 +135,8 @@ pub fn serve(
     mut on_suspend: impl FnMut(),
 ) -> io::Result<Option<Choice>> {
     let on_command = &mut |command, _: &Snapshot| on_command(command);
-    let program = Program { host: Host::default(), latest: &mut latest, should_stop, on_command, on_suspend: &mut on_suspend };
+    let program =
+        Program { commands: CommandSet::All, latest: &mut latest, should_stop, on_command, on_suspend: &mut on_suspend };
     open(options, switching, program)
 }
 
@@ -162,7 +162,7 @@ fn open(options: Options, switching: Switching, program: Program<'_>) -> io::Res
 struct Program<'a> {
     latest: &'a mut dyn FnMut() -> Option<RunSnapshot>,
     should_stop: &'a AtomicBool,
-    host: Host,
+    commands: CommandSet,
     /// Also gets the snapshot that the user sees.
     on_command: &'a mut dyn FnMut(HostCommand, &Snapshot),
     on_suspend: &'a mut dyn FnMut(),
@@ -223,7 +223,7 @@ impl<'a> Dashboard<'a> {
             last_animation: Instant::now(),
             app: App::new(options),
         };
-        dashboard.app.set_host(dashboard.program.host);
+        dashboard.app.set_command_set(dashboard.program.commands);
         dashboard.app.set_switching(switching);
         Ok(dashboard)
     }
@@ -358,7 +358,7 @@ impl<'a> Dashboard<'a> {
         }
 
         if let Some(command) = self.app.command_for(gesture) {
-            let quits = command == HostCommand::Quit;
+            let quits = command == HostCommand::Playback(PlaybackRequest::Quit);
             (self.program.on_command)(command, self.app.shown());
             if quits {
                 return Ok(ControlFlow::Break(()));

@@ -107,7 +107,7 @@ impl View for Chain {
     fn has_panel(&self, ui: &UiState, panel: Panel) -> bool {
         match panel {
             // A single node has one tip.
-            TIPS => !ui.snapshot.is_single(),
+            TIPS => !ui.is_single(),
             REORGS => !ui.snapshot.reorgs.is_empty(),
             _ => panel == BLOCKS,
         }

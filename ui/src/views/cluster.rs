@@ -24,7 +24,7 @@ use crate::state::{RenderContext, UiState};
 use crate::view_id::{Panel, ViewId};
 use crate::widgets::table::Table;
 use ratatui::layout::Rect;
-use rumormill_scenario::state::model::RunKind;
+use rumormill_scenario::state::model::{HostKind, RunKind};
 
 const NODES: Panel = 0;
 const EVENTS: Panel = 1;
@@ -86,7 +86,7 @@ fn full_areas(ctx: &RenderContext<'_>, area: Rect) -> Vec<(Panel, Rect)> {
     let (topology, relays) = layout::top(left, topology_rows);
     let most = layout::share(right.height, 60).min(right.height.saturating_sub(9));
     let (nodes, rest) = layout::top(right, Nodes::height(ctx.expected_nodes(), Size::Full).min(most));
-    let lower = if ctx.snapshot.ranking.is_some() { layout::share(rest.height, 60) } else { (rest.height / 2).clamp(4, 12) };
+    let lower = if ctx.ui.host.kind == HostKind::Class { layout::share(rest.height, 60) } else { (rest.height / 2).clamp(4, 12) };
     let (events, bandwidth) = layout::bottom(rest, lower.min(rest.height.saturating_sub(MIN_LIST)));
     vec![(TOPOLOGY, topology), (NODES, nodes), (RELAYS, relays), (EVENTS, events), (BANDWIDTH, bandwidth), (CHAIN, chain)]
 }
@@ -237,7 +237,7 @@ impl View for Cluster {
             RELAYS if is_of_protocol(ui) => self.diagram.step(by, ui.sequence()),
             CHAIN if is_of_protocol(ui) => self.reports.step(by, ui),
             RELAYS => self.relays.step(by, ui),
-            BANDWIDTH if ui.snapshot.ranking.is_some() => self.ranking.step(ui, by),
+            BANDWIDTH if ui.host.kind == HostKind::Class => self.ranking.step(ui, by),
             _ => self.nodes.step(ui, by),
         }
     }
@@ -372,7 +372,7 @@ impl View for Cluster {
             TOPOLOGY if let Some(rows) = &self.shared_rows => matrix::draw(ctx, area, rows),
             TOPOLOGY => self.topology.draw(ctx, area),
             CHAIN => cards::draw(ctx, area),
-            _ if ctx.snapshot.ranking.is_some() => self.ranking.draw(ctx, area),
+            _ if ctx.ui.host.kind == HostKind::Class => self.ranking.draw(ctx, area),
             _ => bandwidth::draw(ctx, area, None),
         }
     }

@@ -11,7 +11,7 @@ use crate::state::{RenderContext, UiState};
 use crate::view_id::Panel;
 use crate::widgets::list::{Cursor, Scroll, rows};
 use ratatui::layout::Rect;
-use rumormill_scenario::state::model::{FaultLine, HostCommand};
+use rumormill_scenario::state::model::{Capability, FaultLine, HostCommand, UndoTarget};
 
 const FAULTS: Panel = 0;
 const TIMELINE: Panel = 1;
@@ -70,14 +70,14 @@ impl View for Faults {
                 let link = self.links.selected(ui).and_then(|link| Listening::on_link(&ui.snapshot, link));
                 return conversation::open(link);
             }
-            Action::Enter if ui.snapshot.controls.faults => return self.perform(Action::UndoSelected, ui),
+            Action::Enter if ui.host.can(Capability::Faults) => return self.perform(Action::UndoSelected, ui),
             // The user must see which fault is selected.
             Action::UndoSelected if ui.focus() != FAULTS => {
                 ui.set_focus(FAULTS);
                 return Outcome::Rejected("select a fault first: its list has the focus now".to_owned());
             }
             Action::UndoSelected if let Some(fault) = self.selected(ui) => {
-                return Outcome::Send(HostCommand::Undo(Some(fault.number)));
+                return Outcome::Send(HostCommand::undo(UndoTarget::Fault(Some(fault.number))));
             }
             Action::Back if ui.focus() != FAULTS => {
                 ui.set_focus(FAULTS);

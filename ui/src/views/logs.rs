@@ -233,7 +233,7 @@ impl View for Logs {
         let is_too_early = |moment: &Duration| matching.first().is_none_or(|row| moment.saturating_add(NEAR) < row.first.at);
         let note = ctx.join([
             self.moment.filter(is_too_early).map(|moment| format!("no lines from {} are kept", ctx.ui.date_and_time(moment))),
-            (!snapshot.is_single())
+            (!ctx.ui.is_single())
                 .then(|| ctx.ui.shown_node().map_or("all nodes".into(), |node| snapshot.node_name(node)).into_owned()),
             Some(match ctx.key_label(Action::NextLevel) {
                 Some(key) if self.is_brief() => format!("{key} adds blocks and payments"),
@@ -255,7 +255,7 @@ impl View for Logs {
             return ctx.placeholder(inside, if snapshot.logs.is_empty() { "no log lines yet" } else { filtered });
         }
         let longest = snapshot.nodes.iter().map(|node| width(&node.name)).max().unwrap_or(0);
-        let names = if snapshot.is_single() { 0 } else { longest.clamp(4, 12) + 1 };
+        let names = if ctx.ui.is_single() { 0 } else { longest.clamp(4, 12) + 1 };
         let titles = format!("     time level {:<names$}{:<TARGET$}times text", if names > 0 { "node" } else { "" }, "topic");
         let inside = ctx.column_titles(inside, matching.len(), &titles, "");
         let (mut list, scrollbar) = layout::left(inside, inside.width.saturating_sub(1));

@@ -132,10 +132,10 @@ impl ViewId {
     }
 
     /// Whether the run has anything for it to show.
-    pub(crate) fn applies_to(self, snapshot: &Snapshot) -> bool {
+    pub(crate) fn applies_to(self, ui: &UiState) -> bool {
         match self {
-            Self::Cluster => !snapshot.is_single(),
-            Self::Faults => !snapshot.is_single() || snapshot.is_own_node(),
+            Self::Cluster => !ui.is_single(),
+            Self::Faults => !ui.is_single() || ui.snapshot.is_own_node(),
             _ => true,
         }
     }
@@ -150,8 +150,8 @@ impl ViewId {
     }
 
     /// The next view that applies, in steps of `by` places; after the last one comes the first.
-    pub(crate) fn step(self, by: usize, snapshot: &Snapshot) -> Self {
+    pub(crate) fn step(self, by: usize, ui: &UiState) -> Self {
         let next = Self::ALL[(self as usize + by) % Self::ALL.len()];
-        if next.applies_to(snapshot) { next } else { next.step(by, snapshot) }
+        if next.applies_to(ui) { next } else { next.step(by, ui) }
     }
 }

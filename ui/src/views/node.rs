@@ -103,7 +103,7 @@ impl View for NodePage {
             }
             Action::Enter => return Outcome::open_view(ViewId::Peers),
             Action::Back => return Outcome::Back,
-            Action::Connect | Action::Ban | Action::Forget => {
+            Action::Connect | Action::Ban | Action::Unban | Action::Forget => {
                 return peer_keys::outcome(action, ui, self.selected_peer(ui));
             }
             _ => return fault_keys::outcome(action, ui, Ok(None)),
@@ -161,7 +161,7 @@ impl View for NodePage {
     /// In a cluster, the header is about all nodes, so the node gets a line of its own. So do the values of its protocols.
     fn draw_head(&mut self, ctx: &mut RenderContext<'_>, area: Rect) -> Rect {
         let (theme, Some(node)) = (ctx.theme, ctx.ui.selected_node()) else { return area };
-        let (line, rest) = layout::top(area, u16::from(!ctx.snapshot.is_single()));
+        let (line, rest) = layout::top(area, u16::from(!ctx.ui.is_single()));
         let mut details = header::address_details(node);
         details.extend([&node.adversary, &node.group].into_iter().flatten().cloned());
         let position = [(ctx.node_position(node), theme.label)];

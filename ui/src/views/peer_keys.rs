@@ -5,14 +5,14 @@ use crate::input::popup::PopUp;
 use crate::keys::Action;
 use crate::state::UiState;
 use crate::state::peer_rows::PeerRow;
-use rumormill_scenario::state::model::{HostCommand, Node};
+use rumormill_scenario::state::model::{HostCommand, Node, NodeRequest};
 
 /// Handles one of these keys. `selected` is `None` unless the user sees which peer that is.
 pub(super) fn outcome(action: Action, ui: &UiState, selected: Option<PeerRow<'_>>) -> Outcome {
     let Some(node) = ui.selected_node() else { return Outcome::Nothing };
     match action {
         Action::Connect => {
-            let command = HostCommand::Connect { node: node.index, address: String::new() };
+            let command = HostCommand::Node(node.index, NodeRequest::Connect { address: String::new() });
             Outcome::Prompt(PopUp::new(format!("Connect {} to a peer", node.name), command))
         }
         Action::Forget => forget(node, selected),
@@ -20,9 +20,10 @@ pub(super) fn outcome(action: Action, ui: &UiState, selected: Option<PeerRow<'_>
         _ => match selected {
             None => Outcome::Rejected("select a peer first".to_owned()),
             Some(row) if action == Action::Ban => ban(node, row),
-            Some(PeerRow::Connected(peer)) => {
-                Outcome::Send(HostCommand::Disconnect { node: node.index, id: peer.id.clone(), name: peer.name.clone() })
-            }
+            Some(PeerRow::Connected(peer)) => Outcome::Send(HostCommand::Node(
+                node.index,
+                NodeRequest::Disconnect { id: peer.id.clone(), name: peer.name.clone() },
+            )),
             Some(row) => Outcome::Rejected(format!("{} is not connected", row.name())),
         },
     }
@@ -34,7 +35,10 @@ fn forget(node: &Node, selected: Option<PeerRow<'_>>) -> Outcome {
         Some(PeerRow::Absent(peer)) => peer.address.clone(),
         _ => node.absent_peers.first().map(|peer| peer.address.clone()).unwrap_or_default(),
     };
-    Outcome::Prompt(PopUp::new(format!("Let {} forget an address", node.name), HostCommand::Forget { node: node.index, address }))
+    Outcome::Prompt(PopUp::new(
+        format!("Let {} forget an address", node.name),
+        HostCommand::Node(node.index, NodeRequest::Forget { address }),
+    ))
 }
 
 fn ban(node: &Node, row: PeerRow<'_>) -> Outcome {
@@ -44,14 +48,17 @@ fn ban(node: &Node, row: PeerRow<'_>) -> Outcome {
     if row.address() == Some(row.key()) {
         return Outcome::Rejected(format!("{} has never answered, so its id is unknown", row.name()));
     }
-    let command = HostCommand::Ban { node: node.index, id: row.key().to_owned(), name: row.name().to_owned(), duration: None };
+    let command =
+        HostCommand::Node(node.index, NodeRequest::Ban { id: row.key().to_owned(), name: row.name().to_owned(), duration: None });
     Outcome::Prompt(PopUp::new(format!("Ban {} on {}", row.name(), node.name), command))
 }
 
 fn unban(node: &Node, selected: Option<PeerRow<'_>>) -> Outcome {
     let only = if let [only] = &node.bans[..] { Some(only) } else { None };
     match selected.and_then(|row| row.ban(node)).or(only) {
-        Some(ban) => Outcome::Send(HostCommand::Unban { node: node.index, id: ban.id.clone(), name: ban.name.clone() }),
+        Some(ban) => {
+            Outcome::Send(HostCommand::Node(node.index, NodeRequest::Unban { id: ban.id.clone(), name: ban.name.clone() }))
+        }
         None => Outcome::Rejected("select a ban first: bans are listed below the peers".to_owned()),
     }
 }

@@ -15,6 +15,7 @@ use crate::view_id::{Panel, ViewId};
 use crate::widgets::list::{Scroll, rows};
 use crate::widgets::table::Table;
 use ratatui::layout::Rect;
+use rumormill_scenario::state::model::HostKind;
 
 const TABLE: Panel = 0;
 const DETAILS: Panel = 1;
@@ -57,7 +58,7 @@ impl View for Peers {
             // The nodes of a cluster don't list their addresses.
             ADDRESS_BOOK => ui
                 .selected_node()
-                .is_some_and(|node| node.is_running() && (node.address_book.is_some() || ui.snapshot.seed.is_none())),
+                .is_some_and(|node| node.is_running() && (node.address_book.is_some() || ui.host.kind != HostKind::Cluster)),
             _ => true,
         }
     }

@@ -15,7 +15,10 @@ use super::ranking::Ranking;
 use crate::preset::{Fault, Plan, TimedFault};
 use crate::run::{Action, FaultScheduler, NodeAction};
 use crate::state::RunEvent;
-use crate::state::model::{Answer, ClassTopology, HostCommand, LinkEnd, Receipt, Refusal, Snapshot, Standing, Undoable};
+use crate::state::model::{
+    Answer, Capability, ClassTopology, FaultRequest, Host, HostCommand, LinkEnd, NodeRequest, Receipt, Refusal, RunRequest,
+    Snapshot, Standing, Undoable,
+};
 use crate::values::{NameTable, Selection, format_duration};
 use links::{edges, relays};
 use rumormill_node::chain::NodeId;
@@ -76,19 +79,34 @@ impl Class {
     pub fn perform(&mut self, command: &HostCommand, snapshot: &Snapshot, now: Time) -> Option<Answer> {
         let elapsed = now.since(self.start);
         self.faults.names = names(snapshot);
-        Some(match command {
-            HostCommand::Topology(topology) => {
-                self.topology = *topology;
-                Ok(Receipt::plain(describe(*topology)))
+        match command {
+            HostCommand::Playback(_) => None,
+            HostCommand::Node(node, request) => self.perform_on_member(*node, request, snapshot, now),
+            HostCommand::Fault(request) => Some(self.perform_fault(request, snapshot, elapsed)),
+            HostCommand::Run(request) => self.perform_on_run(request),
+        }
+    }
+
+    fn perform_fault(&mut self, request: &FaultRequest, snapshot: &Snapshot, elapsed: Duration) -> Answer {
+        match request {
+            FaultRequest::Inject(fault) => self.inject(fault, snapshot, elapsed),
+            FaultRequest::Undo(_) => self.faults.perform(elapsed, request),
+            FaultRequest::Misbehave { .. } => Err(Host::class().refusal(Capability::Misbehavior)),
+            FaultRequest::Add { .. } | FaultRequest::DoubleSpend { .. } => Err(Host::class().refusal(Capability::ClusterFaults)),
+        }
+    }
+
+    /// Returns `None` for what the program around the class may be able to do.
+    fn perform_on_run(&mut self, request: &RunRequest) -> Option<Answer> {
+        match *request {
+            RunRequest::Topology(topology) => {
+                self.topology = topology;
+                Some(Ok(Receipt::plain(describe(topology))))
             }
-            HostCommand::Inject(fault) => self.inject(fault, snapshot, elapsed),
-            HostCommand::Resume(_) | HostCommand::Undo(_) | HostCommand::UndoLatest(_) | HostCommand::ClearFaults => {
-                self.faults.perform(elapsed, command)
-            }
-            HostCommand::Add { .. } | HostCommand::DoubleSpend { .. } => Err(Refusal::NEEDS_CLUSTER),
-            HostCommand::SavePreset(_) => Err(Refusal::Unsupported("a preset cannot contain a class")),
-            _ => self.perform_on_member(command, snapshot, now)?.map(Receipt::plain).map_err(Refusal::Impossible),
-        })
+            RunRequest::SavePreset(_) => Some(Err(Refusal::Unsupported("a preset cannot contain a class"))),
+            RunRequest::AllMining { .. } | RunRequest::HashRate { .. } => Some(Err(Host::class().refusal(Capability::Mining))),
+            RunRequest::ToggleTraffic | RunRequest::SaveChains | RunRequest::RestoreChains(_) | RunRequest::Dismiss(_) => None,
+        }
     }
 
     /// What the teacher would undo next.
@@ -102,17 +120,18 @@ impl Class {
         self.add_links(snapshot);
 
         let duration = fault.duration.unwrap_or(MAX_FAULT).min(MAX_FAULT);
-        self.faults.perform(elapsed, &HostCommand::inject(fault.kind.clone(), Some(duration)))
+        self.faults.perform(elapsed, &FaultRequest::inject(fault.kind.clone(), Some(duration)))
     }
 
-    /// Returns what was done, or why it was not; `None` if the command is for another node.
-    fn perform_on_member(&mut self, command: &HostCommand, snapshot: &Snapshot, now: Time) -> Option<Result<String, String>> {
-        Some(match command {
-            HostCommand::Ban { node, id, duration, .. } => {
-                let by = self.member(*node, snapshot);
-                let (Ok(peer), true) = (id.parse::<NodeId>(), by.is_some() || *node == DASHBOARD) else { return None };
+    /// Returns `None` if the request is for another node.
+    fn perform_on_member(&mut self, node: u32, request: &NodeRequest, snapshot: &Snapshot, now: Time) -> Option<Answer> {
+        let result = match request {
+            NodeRequest::Mining { .. } => return Some(Err(Host::class().refusal(Capability::Mining))),
+            NodeRequest::Ban { id, duration, .. } => {
+                let by = self.member(node, snapshot);
+                let (Ok(peer), true) = (id.parse::<NodeId>(), by.is_some() || node == DASHBOARD) else { return None };
                 if !self.members.contains(&peer) || snapshot.node(DASHBOARD).is_some_and(|dashboard| dashboard.id == *id) {
-                    return by.map(|_| Err("only members can be banned from other members".to_owned()));
+                    return by.map(|_| Err("only members can be banned from other members".to_owned().into()));
                 }
                 let duration = duration.unwrap_or(BAN).min(MAX_FAULT);
                 // As on a single node, the latest ban replaces an earlier one.
@@ -122,32 +141,32 @@ impl Class {
                 self.bans.shared_sort_by_key(|ban| ban.until);
                 // The dashboard's own node bans it too.
                 by?;
-                Ok(format!("{} bans {} for {}", snapshot.node_name(*node), name(&peer, snapshot), format_duration(duration)))
+                Ok(format!("{} bans {} for {}", snapshot.node_name(node), name(&peer, snapshot), format_duration(duration)))
             }
-            HostCommand::Unban { node, id, .. } => {
-                let by = self.member(*node, snapshot);
-                let peer = id.parse::<NodeId>().ok().filter(|_| by.is_some() || *node == DASHBOARD)?;
+            NodeRequest::Unban { id, .. } => {
+                let by = self.member(node, snapshot);
+                let peer = id.parse::<NodeId>().ok().filter(|_| by.is_some() || node == DASHBOARD)?;
                 let before = self.bans.len();
                 self.bans.retain(|ban| ban.by != by || ban.peer != peer);
                 let ended = self.bans.len() < before;
                 by?;
-                let own = || format!("{} has banned it itself: only its user can end that", snapshot.node_name(*node));
-                if ended { Ok(format!("{} unbans {}", snapshot.node_name(*node), name(&peer, snapshot))) } else { Err(own()) }
+                let own = || format!("{} has banned it itself: only its user can end that", snapshot.node_name(node));
+                if ended { Ok(format!("{} unbans {}", snapshot.node_name(node), name(&peer, snapshot))) } else { Err(own()) }
             }
-            HostCommand::Connect { node, .. } | HostCommand::Forget { node, .. } | HostCommand::Disconnect { node, .. } => {
-                self.member(*node, snapshot)?;
+            NodeRequest::Connect { .. } | NodeRequest::Forget { .. } | NodeRequest::Disconnect { .. } => {
+                self.member(node, snapshot)?;
                 Err("the topology decides how members are linked: type :topology ring, or cut a link with c".to_owned())
             }
-            HostCommand::Pay { node, .. }
-            | HostCommand::Replace { node, .. }
-            | HostCommand::Mine { node, .. }
-            | HostCommand::Rumor { node, .. }
-            | HostCommand::Publish(node) => {
-                self.member(*node, snapshot)?;
-                Err(format!("only its user can do that: {} runs on another machine", snapshot.node_name(*node)))
+            NodeRequest::Pay { .. }
+            | NodeRequest::Replace { .. }
+            | NodeRequest::Mine { .. }
+            | NodeRequest::Rumor { .. }
+            | NodeRequest::Publish => {
+                self.member(node, snapshot)?;
+                Err(format!("only its user can do that: {} runs on another machine", snapshot.node_name(node)))
             }
-            _ => return None,
-        })
+        };
+        Some(result.map(Receipt::plain).map_err(Refusal::Impossible))
     }
 
     /// Makes the faults apply to all members and their links.

@@ -9,7 +9,9 @@ use super::limits::{CHECKPOINT_BYTES, CHECKPOINT_LINES, CHECKPOINT_NODES, CHECKP
 use super::reader::{Position, Reader};
 use crate::measure::SpeedMeter;
 use crate::state::limits::SPEEDS;
-use crate::state::model::{Abilities, ClockMode, HostCommand, Load, LogLevel, Recording, RunSnapshot, Snapshot};
+use crate::state::model::{
+    Capability, ClockMode, Host, HostCommand, HostReport, Load, LogLevel, PlaybackRequest, Recording, RunSnapshot, Snapshot,
+};
 use crate::state::{Record, RunEvent, RunState};
 use crate::values::{Speed, format_duration};
 use std::collections::BTreeMap;
@@ -119,17 +121,32 @@ impl Player {
     #[doc(hidden)]
     pub fn perform(&mut self, command: &HostCommand) -> Result<(), RecordingError> {
         self.notice = None;
-        if matches!(command, HostCommand::TogglePause | HostCommand::Step | HostCommand::Seek(_))
+        match command {
+            HostCommand::Playback(request) => return self.control_playback(request),
+            HostCommand::Node(..) | HostCommand::Fault(_) | HostCommand::Run(_) => {
+                self.set_notice(self.host().reason(Capability::Faults));
+            }
+        }
+        Ok(())
+    }
+
+    /// A recording has no host, so the replay stands for the one that would have made it.
+    fn host(&self) -> Host {
+        Host::replay(Host::deduced_from(&self.playhead.run_state.base).kind)
+    }
+
+    fn control_playback(&mut self, request: &PlaybackRequest) -> Result<(), RecordingError> {
+        if matches!(request, PlaybackRequest::TogglePause | PlaybackRequest::Step | PlaybackRequest::Seek(_))
             && self.awaited_slide.take().is_some()
         {
             self.seeking_to = None;
         }
-        match command {
-            HostCommand::TogglePause if !self.paused && self.has_ended() => {
+        match request {
+            PlaybackRequest::TogglePause if !self.paused && self.has_ended() => {
                 self.set_notice("this is the end of the recording: seek back first")
             }
-            HostCommand::TogglePause => self.paused = !self.paused,
-            HostCommand::Step => {
+            PlaybackRequest::TogglePause => self.paused = !self.paused,
+            PlaybackRequest::Step => {
                 self.paused = true;
                 if let Some(next) = self.playhead.next_time()? {
                     self.playhead.play(&mut self.checkpoints, self.interval);
@@ -139,11 +156,10 @@ impl Player {
                     self.set_notice("this is the end of the recording");
                 }
             }
-            HostCommand::Speed(percent) => self.speed = Speed::new((*percent).clamp(SPEEDS.0, SPEEDS.1)),
-            HostCommand::Seek(to) => self.begin_seek(*to)?,
-            HostCommand::Slide(slide) => self.go_to_slide(*slide)?,
-            HostCommand::Quit | HostCommand::Listen(_) => {}
-            _ => self.set_notice("a recording cannot be changed"),
+            PlaybackRequest::Speed(percent) => self.speed = Speed::new((*percent).clamp(SPEEDS.0, SPEEDS.1)),
+            PlaybackRequest::Seek(to) => self.begin_seek(*to)?,
+            PlaybackRequest::Slide(slide) => self.go_to_slide(*slide)?,
+            PlaybackRequest::Quit | PlaybackRequest::Listen(_) => {}
         }
         Ok(())
     }
@@ -222,8 +238,10 @@ impl Player {
             None if self.has_ended() => ClockMode::Ended,
             _ => ClockMode::Live,
         };
+        let host = self.host();
+        self.playhead.run_state.report(HostReport::Identity(host));
+
         let base = &mut self.playhead.run_state.base;
-        base.controls = Abilities { pause: true, step: true, speed: true, ..Abilities::default() };
         base.recording = Some(recording);
         (base.clock.mode, base.clock.speed_percent) = (mode, self.speed.percent());
         let recorded_notice = base.notice.clone();

@@ -1,7 +1,7 @@
 use super::*;
 use crate::recording::Recorder;
 use crate::recording::limits::{MARKS, MAX_LINE_BYTES};
-use crate::state::model::{FaultLine, LinkConditions, TimelineLine, UserCommand};
+use crate::state::model::{Abilities, FaultLine, LinkConditions, TimelineLine, UserCommand};
 use crate::state::{LinkLine, RunEvent, RunInfo};
 use rumormill_node::chain::{ChainSpec, KeyPair};
 use rumormill_node::proto::{

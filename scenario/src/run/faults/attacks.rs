@@ -6,7 +6,6 @@ use crate::limits::{MAX_HASH_POWER, MAX_MISCONDUCT};
 use crate::preset::{DoubleSpend, Fault, TimedFault};
 use crate::run::backend::{Action, NodeOrder};
 use crate::state::model::{Answer, Began, Misconduct, Receipt, Refusal};
-use crate::values::format_duration;
 use std::time::Duration;
 
 /// The longest that an attacker keeps its borrowed hash power, unless its chain is slow: see [`RACE_BLOCKS`].
@@ -25,7 +24,7 @@ impl FaultScheduler {
             return Err(format!("{name} is already an adversary: choose an honest node"));
         }
         if let Some(attack) = self.in_force.iter().find(|entry| entry.culprit() == Some(node)) {
-            return Err(match attack.number() {
+            return Err(match attack.number {
                 Some(number) => format!("{name} is already misbehaving: undo fault #{number} first"),
                 None => format!("{name} is in the middle of a double spend: wait until that is over"),
             });
@@ -53,15 +52,15 @@ impl FaultScheduler {
 
         let text = format!("{} {}", self.names.of(node), how.action());
         let lasts = duration.min(MAX_MISCONDUCT);
-        self.add_fault(at, Effect::Misconduct { node, how }, text.clone(), true).until = Some(at + lasts);
+        let mut receipt = self.add_fault(at, Some(lasts), Effect::Misconduct { node, how }, text, true).receipt();
         self.update_conduct(node);
         self.announce(Some(node), format!("You made {} {}", self.names.of(node), how.infinitive()));
         self.omitted.insert("the misbehavior of nodes");
 
-        let fault = self.last_number;
-        let limit = if duration > lasts { " (the limit)" } else { "" };
-        let text = format!("fault #{fault}: {text} for {}{limit}", format_duration(lasts));
-        Ok(Receipt { text, began: Began::Misconduct { fault, node, how } })
+        if duration > lasts {
+            receipt.text.push_str(" (the limit)");
+        }
+        Ok(receipt)
     }
 
     /// Tells a node how to behave with the entries in force. It gives up any double spend.
@@ -87,13 +86,14 @@ impl FaultScheduler {
 
         let text = attack.named(&self.names);
         let blocks = self.edits.block_time.saturating_mul(attempt.confirmations.saturating_add(RACE_BLOCKS));
-        let entry = self.add_fault(at, Effect::DoubleSpend { attacker, loan }, text, true);
-        entry.until = Some(at.saturating_add(RACE_TIME.max(blocks)));
+        let entry = self.add_fault(at, Some(RACE_TIME.max(blocks)), Effect::DoubleSpend { attacker, loan }, text, true);
         entry.ending = Ending::Race { has_begun: false };
+        let fault = entry.number.unwrap_or_default();
         self.apply_hash_rate(attacker);
 
-        let fault = self.last_number;
         let receipt = self.begin_manual(at, TimedFault { kind: attack, duration: None });
+        // The history already has the attack, as the fault with a number.
+        self.history.pop();
         let began = Began::DoubleSpend { fault: Some(fault), attacker, attempt, since: at };
         Ok(Receipt { text: format!("fault #{fault}: {}{power}", receipt.text), began })
     }

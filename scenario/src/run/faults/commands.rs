@@ -4,36 +4,21 @@ use super::FaultScheduler;
 use super::in_force::{Effect, Ending, Entry};
 use crate::preset::{Fault, TimedFault};
 use crate::run::backend::Action;
-use crate::state::model::{Answer, Began, HostCommand, Receipt, Refusal};
+use crate::state::model::{Answer, Began, FaultRequest, Receipt, Refusal};
 use crate::values::{LinkChange, Selection};
 use std::time::Duration;
 
-/// The latest changes that can be undone. Earlier ones become permanent.
-const MAX_CHANGES: usize = 100;
 /// The longest that a newcomer's links stay slow.
 const SLOW_START: Duration = Duration::from_secs(60);
 
 impl FaultScheduler {
-    pub(crate) fn perform(&mut self, at: Duration, command: &HostCommand) -> Answer {
-        match *command {
-            HostCommand::Inject(ref fault) => self.begin(at, fault.kind.clone(), fault.duration),
-            HostCommand::Mine { node, blocks } => self.begin(at, Fault::Mine { blocks, node }, None),
-            HostCommand::Misbehave { node, how, duration } => self.misbehave(at, node, how, duration),
-            HostCommand::DoubleSpend { attacker, attempt, share } => self.double_spend(at, attacker, attempt, share),
-            HostCommand::Add { node, ref to, bandwidth } => self.add_node(at, node.unwrap_or(self.count), to, bandwidth),
-            HostCommand::Mining { node, is_on, rate } => self.set_mining(at, node, is_on, rate),
-            HostCommand::ToggleTraffic => self.toggle_payments(at),
-
-            HostCommand::Resume(node) => Ok(recovery(self.resume(at, node)?)),
-            HostCommand::Behave(node) => Ok(recovery(self.reform(at, node)?)),
-            HostCommand::Undo(number) => Ok(recovery(self.undo(at, number)?)),
-            HostCommand::UndoLatest(offered) => Ok(recovery(self.undo_latest(at, offered)?)),
-            HostCommand::ClearFaults => Ok(recovery(match self.undo_all(at) {
-                1 => "undid the only fault".to_owned(),
-                count => format!("undid all {count} faults"),
-            })),
-
-            _ => Err(Refusal::Unsupported("a cluster cannot do that")),
+    pub(crate) fn perform(&mut self, at: Duration, request: &FaultRequest) -> Answer {
+        match *request {
+            FaultRequest::Inject(ref fault) => self.begin(at, fault.kind.clone(), fault.duration),
+            FaultRequest::Misbehave { node, how, duration } => self.misbehave(at, node, how, duration),
+            FaultRequest::DoubleSpend { attacker, attempt, share } => self.double_spend(at, attacker, attempt, share),
+            FaultRequest::Add { node, ref to, bandwidth } => self.add_node(at, node.unwrap_or(self.count), to, bandwidth),
+            FaultRequest::Undo(target) => self.take_back(at, target),
         }
     }
 
@@ -65,22 +50,29 @@ impl FaultScheduler {
 
     /// Puts a lasting change of the user's in force.
     pub(super) fn add_change(&mut self, at: Duration, effect: Effect, text: String) {
-        self.in_force.add(at, effect, text);
+        let oldest = self.in_force.add_change(at, effect, text);
+        self.make_permanent(oldest);
+    }
 
-        let Some(&Entry { id: oldest, .. }) = self.in_force.iter().filter(|entry| entry.is_lasting()).nth_back(MAX_CHANGES)
-        else {
-            return;
-        };
-        for entry in self.in_force.remove(&mut |entry| entry.id == oldest) {
-            match entry.effect {
-                Effect::Mining(settings) => {
-                    for (node, setting) in settings {
-                        self.miners.settle(node, setting);
-                    }
+    /// Lets the user undo a request that a node has just been sent, if it is a ban.
+    pub(in crate::run) fn note_request(&mut self, at: Duration, node: u32, receipt: &Receipt) {
+        if let Began::Ban(peer) = receipt.began {
+            let oldest = self.in_force.add_ban(at, node, peer, &receipt.text);
+            self.make_permanent(oldest);
+        }
+    }
+
+    /// Keeps the effect of a change that has left the list to make room.
+    fn make_permanent(&mut self, change: Option<Entry>) {
+        match change.map(|change| change.effect) {
+            Some(Effect::Mining(settings)) => {
+                for (node, setting) in settings {
+                    self.miners.settle(node, setting);
                 }
-                Effect::Payments(is_on) => self.traffic.pays_by_default = is_on,
-                _ => {}
             }
+            Some(Effect::Payments(is_on)) => self.traffic.pays_by_default = is_on,
+            // Links, nodes and bans don't follow from the list.
+            _ => {}
         }
     }
 
@@ -106,7 +98,7 @@ impl FaultScheduler {
         Ok(receipt)
     }
 
-    fn toggle_payments(&mut self, at: Duration) -> Answer {
+    pub(in crate::run) fn toggle_payments(&mut self, at: Duration) -> Answer {
         if !self.traffic.has_payments() {
             return Err(Refusal::Unsupported("automatic payments need a preset with at least two nodes"));
         }
@@ -129,8 +121,4 @@ impl FaultScheduler {
             self.traffic.resume(at, self.sends_payments());
         }
     }
-}
-
-const fn recovery(text: String) -> Receipt {
-    Receipt { text, began: Began::Recovery }
 }

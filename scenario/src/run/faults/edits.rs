@@ -5,11 +5,12 @@
 //! afterwards.
 
 use super::FaultScheduler;
-use super::in_force::{Effect, MinerSetting};
+use super::in_force::{Effect, Ending, MinerSetting};
 use crate::limits::MAX_SIMULATED_NODES;
 use crate::preset::{Fault, Payment, Plan, TimedFault, TimelineEntry};
 use crate::run::backend::{Action, NodeAction};
 use crate::state::model::{Began, Refusal};
+use crate::values::Selection;
 use rumormill_node::link::LinkConditions;
 use rumormill_node::proto::Command;
 use std::collections::BTreeSet;
@@ -140,11 +141,15 @@ impl FaultScheduler {
                 }
                 self.grow(node + 1);
                 self.release(at, &node.into());
+                if is_users {
+                    self.add_change(at, Effect::Added(node), fault.named(&self.names));
+                }
                 began = Began::Newcomer(node);
             }
             Fault::Remove(ref nodes) => {
                 self.should_run.retain(|node| !nodes.contains(*node));
                 self.edits.removed_nodes.extend(nodes.iter(self.count));
+                self.settle_removal(at, nodes);
             }
             Fault::Unlink { from, to } => {
                 self.actions.extend([Action::Disconnect(from, to), Action::Disconnect(to, from)]);
@@ -189,6 +194,25 @@ impl FaultScheduler {
             self.actions.extend(nodes.iter(self.count).map(Action::Removed));
         }
         began
+    }
+
+    /// Ends the entries that removed nodes leave nothing to undo of: their addition, their slow start and their bans.
+    fn settle_removal(&mut self, at: Duration, removed: &Selection) {
+        // Undoing the addition of the only node that is left would leave the run without any.
+        let is_last = self.should_run.len() == 1;
+        let ended = self.in_force.remove(&mut |entry| match (&entry.effect, entry.ending) {
+            (&Effect::Added(node), _) => is_last || removed.contains(node),
+            (&Effect::Ban { node, .. }, _) | (_, Ending::CatchUp(node)) => removed.contains(node),
+            _ => false,
+        });
+
+        for entry in &ended {
+            self.record_end(at, entry);
+            self.shorten_manual(at, entry);
+        }
+        if ended.iter().any(|entry| entry.fault().is_some()) {
+            self.update_network(true);
+        }
     }
 
     /// An edit that can't be undone has decided whether two nodes are linked, so the user's earlier ones no longer matter.

@@ -5,6 +5,7 @@ use super::in_force::{Effect, MinerSetting};
 use crate::limits::{MAX_HASH_POWER, MAX_TRIES};
 use crate::preset::Fault;
 use crate::run::backend::{Action, NodeAction};
+use crate::run::node_requests::describe_switch;
 use crate::state::model::{Answer, Began, Receipt, Refusal};
 use rumormill_node::link::MILLION;
 use rumormill_node::proto::{Command, Mining};
@@ -15,44 +16,69 @@ pub(super) fn mine(node: u32, tries_per_second: u64) -> Action {
 }
 
 impl FaultScheduler {
-    /// Stops or starts one miner, or else all. Without a `rate`, each takes up the one that it had.
-    pub(super) fn set_mining(&mut self, at: Duration, only: Option<u32>, is_on: bool, rate: Option<u64>) -> Answer {
-        let nodes = match only {
-            None => Vec::from_iter(self.should_run.iter().copied()),
-            Some(node) if self.should_run.contains(&node) => vec![node],
-            Some(node) => return Err(format!("{} is not a part of the run: choose another node", self.names.of(node)).into()),
-        };
+    /// Stops or resumes one node's mining. Returns `None` if there is nothing to change.
+    ///
+    /// # Errors
+    /// A message for the user if the node isn't in the run.
+    pub(in crate::run) fn switch_miner(&mut self, at: Duration, node: u32, is_on: bool) -> Result<Option<u64>, String> {
+        self.check_member(node)?;
+        let Some(setting) = self.setting_to_switch(node, is_on, true) else { return Ok(None) };
 
+        let name = self.names.of(node);
+        self.change_mining(at, vec![(node, setting)], &name, describe_switch(&name, is_on));
+        Ok(Some(self.miners.applied_rate(node)))
+    }
+
+    /// Stops all miners, or resumes each at the rate that it had.
+    pub(in crate::run) fn switch_all_miners(&mut self, at: Duration, is_on: bool) -> Answer {
         let mut settings = Vec::new();
-        for node in nodes {
-            let setting = match (is_on, rate, self.miners.applied_rate(node)) {
-                (false, _, 1..) => Some(MinerSetting::Switch(false)),
-                (true, Some(rate), current) if rate != current => Some(MinerSetting::Rate(rate)),
-                (true, None, 0) => self.setting_to_start(node, only.is_some()),
-                _ => None,
-            };
-            settings.extend(setting.map(|setting| (node, setting)));
+        for &node in &self.should_run {
+            settings.extend(self.setting_to_switch(node, is_on, false).map(|setting| (node, setting)));
         }
 
-        let name = only.map(|node| self.names.of(node));
         if settings.is_empty() {
-            return Err(Refusal::Needless(match (name, is_on) {
-                (Some(name), true) => format!("{name} is mining already"),
-                (Some(name), false) => format!("{name} isn't mining"),
-                (None, true) if self.edits.block_time.is_zero() => "this cluster has no miners: name a node".to_owned(),
-                (None, true) => "all miners are mining already".to_owned(),
-                (None, false) => "no node is mining".to_owned(),
-            }));
+            let reason = match is_on {
+                true if self.edits.block_time.is_zero() => "this cluster has no miners: name a node",
+                true => "all miners are mining already",
+                false => "no node is mining",
+            };
+            return Err(Refusal::Needless(reason.to_owned()));
         }
 
-        let verb = if is_on { "start" } else { "stop" };
-        self.announce(None, format!("You had {} {verb} mining", name.as_deref().unwrap_or("all miners")));
-        let text = match name {
-            Some(name) => format!("{name} {verb}s mining"),
-            None => format!("all miners {verb} mining"),
-        };
+        let text = format!("all miners {} mining", if is_on { "start" } else { "stop" });
+        Ok(self.change_mining(at, settings, "all miners", text))
+    }
+
+    /// Has a node mine with so many hashes per second.
+    pub(in crate::run) fn set_hash_rate(&mut self, at: Duration, node: u32, rate: u64) -> Answer {
+        self.check_member(node)?;
+        let name = self.names.of(node);
+        if rate == self.miners.applied_rate(node) {
+            return Err(Refusal::Needless(format!("{name} has that hash rate already")));
+        }
+        Ok(self.change_mining(at, vec![(node, MinerSetting::Rate(rate))], &name, describe_switch(&name, true)))
+    }
+
+    fn check_member(&self, node: u32) -> Result<(), String> {
+        if self.should_run.contains(&node) { Ok(()) } else { Err("it is not a part of the run: choose another node".to_owned()) }
+    }
+
+    /// `who` is what the list of events calls the miners.
+    fn change_mining(&mut self, at: Duration, settings: Vec<(u32, MinerSetting)>, who: &str, text: String) -> Receipt {
+        let stops = settings.iter().all(|(_, setting)| *setting == MinerSetting::Switch(false));
+        self.announce(None, format!("You had {who} {} mining", if stops { "stop" } else { "start" }));
+
         self.add_change(at, Effect::Mining(settings), text.clone());
-        Ok(Receipt { text, began: Began::Mining(self.update_mining(at)) })
+        Receipt { text, began: Began::Mining(self.update_mining(at)) }
+    }
+
+    /// Returns `None` if the node is to stay as it is.
+    fn setting_to_switch(&self, node: u32, is_on: bool, is_named: bool) -> Option<MinerSetting> {
+        match (is_on, self.miners.applied_rate(node)) {
+            (false, 1..) => Some(MinerSetting::Switch(false)),
+            (true, 0) => self.setting_to_start(node, is_named),
+            _ => None,
+        }
     }
 
     /// A node that has never mined starts only if it is named.

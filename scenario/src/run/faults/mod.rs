@@ -24,14 +24,14 @@ mod traffic;
 mod tests;
 
 use super::backend::{Action, NodeAction, NodeOrder};
-use crate::limits::{MAX_FAULTS, MAX_MESHED};
+use crate::limits::MAX_MESHED;
 use crate::measure::PastFault;
 use crate::preset::{Fault, Plan, TimedFault, TimelineEntry};
 use crate::state::RunEvent;
 use crate::state::model::{Began, Receipt};
-use crate::values::{NameTable, Selection, connects, format_duration};
+use crate::values::{NameTable, Selection, connects};
 use edits::Edits;
-use in_force::{Effect, Entry, InForce, Listing};
+use in_force::{Effect, Entry, InForce};
 use miners::Miners;
 use network_state::{NetworkState, links_with_faults, nodes_with_faults};
 pub use own::OwnFaults;
@@ -64,7 +64,6 @@ pub struct FaultScheduler {
     is_in_grace_period: bool,
     random: RandomFaults,
     in_force: InForce,
-    last_number: u32,
     /// Nodes that run if no fault keeps them down.
     should_run: BTreeSet<u32>,
     /// The state that the backend has after all actions so far.
@@ -113,7 +112,6 @@ impl FaultScheduler {
             is_in_grace_period: false,
             random: RandomFaults::new(plan),
             in_force: InForce::default(),
-            last_number: 0,
             should_run: (0..plan.count).filter(|node| !plan.late.contains(node)).collect(),
             applied: NetworkState {
                 links: BTreeMap::new(),
@@ -187,7 +185,7 @@ impl FaultScheduler {
 
     /// When [`FaultScheduler::advance`] has to be called next.
     pub fn next_due(&self) -> Option<Duration> {
-        let expiry = self.in_force.iter().filter_map(|entry| entry.until).min();
+        let expiry = self.in_force.next_expiry();
         let entry = self.timeline.get(self.next_entry).map(|entry| entry.at);
         let new = [entry, self.random.next_due()].map(|due| due.filter(|_| !self.is_in_grace_period));
         new.into_iter().chain([expiry, self.traffic.next_due()]).flatten().min()
@@ -196,7 +194,8 @@ impl FaultScheduler {
     /// Processes everything that is due, in order of time.
     pub fn advance(&mut self, elapsed: Duration) {
         while let Some(at) = self.next_due().filter(|at| *at <= elapsed) {
-            self.finish(at, &|entry| entry.until.is_some_and(|until| until <= at));
+            let expired = self.in_force.expire(at);
+            self.finish(at, &expired);
             while !self.is_in_grace_period
                 && let Some(entry) = self.timeline.get(self.next_entry).filter(|entry| entry.at <= at).cloned()
             {
@@ -323,8 +322,8 @@ impl FaultScheduler {
     }
 
     fn check(&self, fault: &Fault) -> Result<(), String> {
-        if self.in_force.faults().count() >= MAX_FAULTS {
-            return Err(format!("{MAX_FAULTS} faults are active already: undo some first"));
+        if !fault.is_edit() {
+            self.in_force.check_room()?;
         }
         if let Some(node) = fault.highest_node().filter(|node| *node >= self.count) {
             return Err(format!("there is no n{node}: choose another node"));
@@ -393,30 +392,24 @@ impl FaultScheduler {
 
     fn keep_in_force(&mut self, planned: &TimelineEntry, text: &str, manual_index: Option<usize>) -> Receipt {
         let effect = Effect::Fault { kind: planned.fault.kind.clone(), released: BTreeSet::new() };
-        let entry = self.add_fault(planned.at, effect, text.to_owned(), manual_index.is_some());
-        entry.until = planned.end();
-        if let Some(listing) = &mut entry.listing {
-            listing.manual_index = manual_index;
-            listing.preset = planned.rounded().to_toml();
-        }
-
-        let mut text = format!("fault #{}: {text}", self.last_number);
-        if let Some(duration) = planned.fault.duration {
-            text.push_str(&format!(" for {}", format_duration(duration)));
-        }
-        Receipt { text, began: Began::Fault(self.last_number) }
+        let entry = self.add_fault(planned.at, planned.fault.duration, effect, text.to_owned(), manual_index.is_some());
+        entry.manual_index = manual_index;
+        entry.preset = planned.rounded().to_toml();
+        entry.receipt()
     }
 
-    /// Puts something in force as the fault with the next number.
-    fn add_fault(&mut self, at: Duration, effect: Effect, text: String, is_users: bool) -> &mut Entry {
-        self.last_number += 1;
-        let number = self.last_number;
-        let history_index = self.history.len();
-        self.history.push(PastFault { number: Some(number), text: text.clone(), at, end: None, is_manual: is_users });
-
-        let entry = self.in_force.add(at, effect, text);
+    /// Puts a fault in force, and adds it to the history.
+    fn add_fault(
+        &mut self,
+        at: Duration,
+        duration: Option<Duration>,
+        effect: Effect,
+        text: String,
+        is_users: bool,
+    ) -> &mut Entry {
+        let entry = self.in_force.add_fault(at, duration, effect, text.clone());
         entry.is_users = is_users;
-        entry.listing = Some(Listing { number, history_index, manual_index: None, preset: String::new() });
+        self.history.push(PastFault { number: entry.number, text, at, end: None, is_manual: is_users });
         entry
     }
 
@@ -431,8 +424,16 @@ impl FaultScheduler {
             released.extend(down.iter(count).filter(|node| nodes.contains(*node)));
             down.iter(count).all(|node| released.contains(&node))
         });
-        for listing in ended.into_iter().filter_map(|entry| entry.listing) {
-            self.history[listing.history_index].end = Some(at);
+        for entry in &ended {
+            self.record_end(at, entry);
+        }
+    }
+
+    fn record_end(&mut self, at: Duration, entry: &Entry) {
+        if entry.number.is_some()
+            && let Some(past) = self.history.iter_mut().rfind(|past| past.number == entry.number)
+        {
+            past.end = Some(at);
         }
     }
 

@@ -63,7 +63,9 @@ impl FaultScheduler {
             Effect::Mining(_) => (None, "You undid your change to mining".to_owned()),
             Effect::Payments(_) => return self.announce_payments(),
             // It takes the opposite edit, which is announced.
-            Effect::Link { .. } => return,
+            Effect::Link { .. } | Effect::Added(_) => return,
+            // The node reports the end of its ban.
+            Effect::Ban { .. } => return,
         };
         self.announce(node, sentence);
     }

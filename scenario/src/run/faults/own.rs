@@ -1,17 +1,21 @@
-//! The faults that people give their own node. Its peers run elsewhere, so they can't be slowed down, and grant no pardons.
+//! What people put in force on their own node. Its peers run elsewhere, so they can't be slowed down, and grant no pardons.
+//!
+//! The list in `in_force` numbers, expires and undoes the entries. This file says which faults a single node can have, and what the
+//! entries mean for it.
 
-use super::endings::{ENDED_ALREADY, NOTHING_TO_UNDO};
-use super::in_force::{Effect, Entry, InForce};
-use super::status::link_kind;
-use crate::limits::{MAX_FAULTS, MAX_MISCONDUCT};
+use super::in_force::{Effect, Entry, InForce, MinerSetting, describe_undo};
+use crate::limits::MAX_MISCONDUCT;
 use crate::preset::{Fault, TimedFault};
 use crate::run::adversary::switch;
 use crate::state::RunEvent;
-use crate::state::model::{Answer, Began, FaultKind, FaultLine, HostCommand, Misconduct, Receipt, Refusal, Snapshot, Undoable};
-use crate::values::format_duration;
-use rumormill_node::chain::{KeyPair, SealKind};
+use crate::state::model::{
+    Answer, Began, Capability, FaultKind, FaultLine, FaultRequest, Host, Misconduct, NodeRequest, Receipt, Refusal, Snapshot,
+    Undoable,
+};
+use crate::values::NameTable;
+use rumormill_node::chain::KeyPair;
 use rumormill_node::link::LinkConditions;
-use rumormill_node::proto::{BehaviorWrapper, Order};
+use rumormill_node::proto::{BehaviorWrapper, Event, Order};
 use std::collections::BTreeSet;
 use std::time::Duration;
 
@@ -21,18 +25,23 @@ const NODE: u32 = 0;
 /// because each further one is much longer.
 const AFTER_BAN: Duration = Duration::from_secs(3);
 
-/// Its times are those of the node's snapshots. Every entry is a fault, and has its id as its number.
+/// The faults and changes of a single node. All times are those of the node's snapshots.
 #[doc(hidden)]
 pub struct OwnFaults {
     in_force: InForce,
-    seal: SealKind,
+    host: Host,
+    names: NameTable,
     /// What has changed for the dashboard, until the caller takes it.
     pub news: Vec<RunEvent>,
+    /// What the node has to do because a change was undone, until the caller takes it.
+    pub requests: Vec<NodeRequest>,
 }
 
 impl OwnFaults {
-    pub fn new(seal: SealKind) -> Self {
-        Self { in_force: InForce::default(), seal, news: Vec::new() }
+    /// `name` is what the answers call the node.
+    pub fn new(host: Host, name: &str) -> Self {
+        let names = [(NODE, name.to_owned())].into_iter().collect();
+        Self { in_force: InForce::default(), host, names, news: Vec::new(), requests: Vec::new() }
     }
 
     /// A node needs this to misbehave.
@@ -41,21 +50,19 @@ impl OwnFaults {
         switch::wrapper(keys, seed)
     }
 
-    /// `None` if the command isn't about faults.
-    pub fn perform(&mut self, at: Duration, command: &HostCommand) -> Option<Answer> {
-        let latest = self.in_force.next_undo().map(|entry| entry.id);
-        Some(match *command {
-            HostCommand::Inject(ref fault) => self.inject(at, fault.clone()),
-            HostCommand::Misbehave { how, duration, .. } => self.misbehave(at, how, duration),
-            HostCommand::Behave(_) => self.undo(&|entry| entry.culprit().is_some(), "your node isn't misbehaving"),
-            HostCommand::Undo(Some(wanted)) => self.undo(&|entry| number(entry) == wanted, "that fault is not active"),
-            HostCommand::UndoLatest(Some(id)) => self.undo(&|entry| entry.id == id, ENDED_ALREADY),
-            HostCommand::Undo(None) | HostCommand::UndoLatest(None) => {
-                self.undo(&|entry| Some(entry.id) == latest, NOTHING_TO_UNDO)
+    /// # Errors
+    /// Why nothing has changed.
+    pub fn perform(&mut self, at: Duration, request: &FaultRequest) -> Answer {
+        match *request {
+            FaultRequest::Inject(ref fault) => self.inject(at, fault.clone()),
+            FaultRequest::Misbehave { how, duration, .. } => self.misbehave(at, how, duration),
+            FaultRequest::DoubleSpend { .. } | FaultRequest::Add { .. } => Err(self.host.refusal(Capability::ClusterFaults)),
+            FaultRequest::Undo(target) => {
+                let ended = self.in_force.undo(target, &self.names)?;
+                self.end(&ended);
+                Ok(describe_undo(&ended))
             }
-            HostCommand::ClearFaults => self.undo(&|_| true, NOTHING_TO_UNDO),
-            _ => return None,
-        })
+        }
     }
 
     fn inject(&mut self, at: Duration, mut fault: TimedFault) -> Answer {
@@ -65,14 +72,16 @@ impl OwnFaults {
             Fault::Link { change, .. } if change.cut.is_none() => (fault.kind.clone(), change.to_string()),
             Fault::Partition { .. } if self.is_offline() => return Err(Refusal::Needless("you are offline already".to_owned())),
             Fault::Partition { .. } => (Fault::separate([NODE]), "offline".to_owned()),
-            _ => return Err(Refusal::NEEDS_CLUSTER),
+            Fault::Link { .. } | Fault::Pause(_) => return Err(self.host.refusal(Capability::NetworkFaults)),
+            _ => return Err(self.host.refusal(Capability::ClusterFaults)),
         };
         self.begin(at, Effect::Fault { kind, released: BTreeSet::new() }, text, fault.duration.unwrap_or(Duration::MAX))
     }
 
     fn misbehave(&mut self, at: Duration, how: Misconduct, duration: Duration) -> Answer {
-        if how == Misconduct::InvalidBlocks && self.seal != SealKind::Work {
-            return Err(Refusal::NEEDS_PROOF_OF_WORK);
+        self.host.require(Capability::Misbehavior)?;
+        if how == Misconduct::InvalidBlocks {
+            self.host.require(Capability::InstantBlocks)?;
         }
         if self.in_force.misconduct(NODE).is_some() {
             return Err(Refusal::Needless("your node is misbehaving already: undo that first".to_owned()));
@@ -81,37 +90,54 @@ impl OwnFaults {
     }
 
     fn begin(&mut self, at: Duration, effect: Effect, text: String, duration: Duration) -> Answer {
-        if self.in_force.iter().len() >= MAX_FAULTS {
-            return Err(format!("{MAX_FAULTS} faults are active already: undo some first").into());
-        }
+        self.in_force.check_room()?;
 
         // Unlike a cluster, a node may run for months after somebody has played with it.
-        let lasts = duration.min(MAX_MISCONDUCT);
-        let entry = self.in_force.add(at, effect, text);
-        entry.until = Some(at + lasts);
-
-        let fault = number(entry);
-        let text = format!("fault #{fault}: {} for {}", entry.text, format_duration(lasts));
-        let began = match entry.effect {
-            Effect::Misconduct { node, how } => Began::Misconduct { fault, node, how },
-            _ => Began::Fault(fault),
-        };
-        let news = match kind(entry) {
+        let entry = self.in_force.add_fault(at, Some(duration.min(MAX_MISCONDUCT)), effect, text);
+        let receipt = entry.receipt();
+        let news = match entry.kind() {
             FaultKind::Partition => RunEvent::action(Some(NODE), "You went offline".to_owned()),
             FaultKind::Other => RunEvent::action(None, format!("You started {}", entry.text)),
             _ => RunEvent::action(None, "You slowed your links".to_owned()),
         };
-        self.news.extend([news, RunEvent::fault(text.clone()), self.list()]);
-        Ok(Receipt { text, began })
+        self.news.extend([news, RunEvent::fault(receipt.text.clone()), self.list()]);
+        Ok(receipt)
     }
 
-    fn undo(&mut self, is_meant: &dyn Fn(&Entry) -> bool, otherwise: &str) -> Answer {
-        let text = match &self.end(is_meant)[..] {
-            [] => return Err(Refusal::Needless(otherwise.to_owned())),
-            [only] => format!("undid fault #{}: {}", number(only), only.text),
-            all => format!("undid all {} faults", all.len()),
-        };
-        Ok(Receipt { text, began: Began::Recovery })
+    /// Lets the user undo a request that the node has just carried out, if it is a ban or a change of mining.
+    pub fn note_request(&mut self, at: Duration, receipt: &Receipt) {
+        // The node keeps both itself, so nothing is lost when the oldest change makes room.
+        match &receipt.began {
+            Began::Ban(peer) => {
+                self.in_force.add_ban(at, NODE, *peer, &receipt.text);
+            }
+            Began::Mining(rates) => {
+                let switches = rates.iter().map(|&(node, rate)| (node, MinerSetting::Switch(rate > 0))).collect();
+                self.in_force.add_change(at, Effect::Mining(switches), receipt.text.clone());
+            }
+            _ => {}
+        }
+    }
+
+    /// Whether [`Self::observe`] needs an event of the node.
+    pub const fn follows(event: &Event) -> bool {
+        matches!(event, Event::Banned { .. } | Event::Unbanned { .. } | Event::MiningChanged { .. })
+    }
+
+    /// Forgets the changes that somebody else has overridden, as by RPC. Call it for each event before the next command.
+    pub fn observe(&mut self, at: Duration, event: &Event) {
+        self.in_force.observe_bans(at, NODE, event);
+
+        if let Event::MiningChanged { tries_per_second } = event
+            && self.in_force.iter().rev().find_map(mining_switch) != Some(tries_per_second.is_some())
+        {
+            self.in_force.remove(&mut |entry| mining_switch(entry).is_some());
+        }
+    }
+
+    /// Whether anything may yet end by itself.
+    pub fn awaits_expiry(&self) -> bool {
+        self.in_force.next_expiry().is_some()
     }
 
     /// Ends the faults whose time is up, or that have got the node banned.
@@ -125,28 +151,35 @@ impl OwnFaults {
             entry.until = Some(now + AFTER_BAN);
             self.news.push(self.list());
         }
-        self.end(&|entry| entry.until <= Some(now));
+
+        let expired = self.in_force.expire(now);
+        self.end(&expired);
     }
 
-    fn end(&mut self, is_over: &dyn Fn(&Entry) -> bool) -> Vec<Entry> {
-        let ended = self.in_force.remove(&mut |entry| is_over(entry));
-        for entry in &ended {
-            let news = match kind(entry) {
-                FaultKind::Partition => RunEvent::action(Some(NODE), "You went back online".to_owned()),
-                FaultKind::Other => RunEvent::action(None, format!("You stopped {}", entry.text)),
-                _ => RunEvent::action(None, "The fault on your links ended".to_owned()),
-            };
-            self.news.extend([news, RunEvent::fault(format!("fault #{} ended: {}", number(entry), entry.text)), self.list()]);
+    /// Winds up entries that the list no longer has.
+    fn end(&mut self, ended: &[Entry]) {
+        for entry in ended {
+            if let Effect::Ban { peer, .. } = &entry.effect {
+                self.requests.push(NodeRequest::Unban { id: peer.to_string(), name: peer.short() });
+            } else if let Some(was_on) = mining_switch(entry) {
+                self.requests.push(NodeRequest::Mining { is_on: !was_on });
+            } else if let Some(number) = entry.number {
+                let news = match entry.kind() {
+                    FaultKind::Partition => RunEvent::action(Some(NODE), "You went back online".to_owned()),
+                    FaultKind::Other => RunEvent::action(None, format!("You stopped {}", entry.text)),
+                    _ => RunEvent::action(None, "The fault on your links ended".to_owned()),
+                };
+                self.news.extend([news, RunEvent::fault(format!("fault #{number} ended: {}", entry.text)), self.list()]);
+            }
         }
-        ended
     }
 
     fn list(&self) -> RunEvent {
-        RunEvent::Faults { faults: self.in_force.iter().map(line).collect() }
+        RunEvent::Faults { faults: self.in_force.iter().filter_map(line).collect() }
     }
 
     fn is_offline(&self) -> bool {
-        self.in_force.iter().any(|entry| kind(entry) == FaultKind::Partition)
+        self.in_force.iter().any(|entry| entry.kind() == FaultKind::Partition)
     }
 
     /// What brings the node into line with the faults. Repeating them does no harm.
@@ -164,36 +197,33 @@ impl OwnFaults {
 
     pub fn next_undo(&self) -> Option<Undoable> {
         let entry = self.in_force.next_undo()?;
-        let name = match kind(entry) {
-            FaultKind::Partition => "offline",
-            FaultKind::Other => "misbehavior",
-            _ => "slow links",
-        };
-        Some(Undoable { id: Some(entry.id), fault: Some(number(entry)), name: name.to_owned(), text: entry.text.clone() })
+        let mut undoable = entry.undoable(&self.names);
+        match entry.fault() {
+            Some(Fault::Partition { .. }) => undoable.name = "offline".to_owned(),
+            Some(_) => undoable.name = "slow links".to_owned(),
+            None => {}
+        }
+        Some(undoable)
     }
 }
 
-const fn number(entry: &Entry) -> u32 {
-    entry.id.0 as u32
-}
-
-/// Misbehavior has no kind of its own.
-fn kind(entry: &Entry) -> FaultKind {
-    match entry.fault() {
-        Some(Fault::Link { change, .. }) => link_kind(change),
-        Some(_) => FaultKind::Partition,
-        None => FaultKind::Other,
+/// Whether an entry has turned mining on; `None` if it isn't about mining.
+fn mining_switch(entry: &Entry) -> Option<bool> {
+    match &entry.effect {
+        Effect::Mining(settings) => Some(settings[..] != [(NODE, MinerSetting::Switch(false))]),
+        _ => None,
     }
 }
 
-fn line(entry: &Entry) -> FaultLine {
-    FaultLine {
-        number: number(entry),
-        kind: kind(entry),
+/// Returns `None` for a change, which the Faults view doesn't list.
+fn line(entry: &Entry) -> Option<FaultLine> {
+    Some(FaultLine {
+        number: entry.number?,
+        kind: entry.kind(),
         nodes: vec![NODE],
         text: entry.text.clone(),
         preset: String::new(),
         since: entry.since,
         until: entry.until,
-    }
+    })
 }

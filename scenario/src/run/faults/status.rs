@@ -1,27 +1,17 @@
 //! What the dashboard shows of the fault scheduler.
 
 use super::FaultScheduler;
-use super::in_force::{Effect, Ending, Entry, MinerSetting};
+use super::in_force::{Effect, Entry};
 use crate::preset::{Fault, TimelineEntry};
 use crate::state::LinkLine;
-use crate::state::model::{self, EntryId, FaultKind, Misconduct, TimelineLine, Undoable};
+use crate::state::model::{self, EntryId, FaultKind, TimelineLine, Undoable};
 use crate::topology::lowest_reachable;
 use crate::values::format::{exact, truncate};
-use crate::values::{LinkChange, format_duration};
+use crate::values::format_duration;
 use rumormill_node::link::LinkConditions;
 use rumormill_node::shared_sort::SharedSort;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
-
-/// What a change of a link does first of all.
-pub(super) fn link_kind(change: &LinkChange) -> FaultKind {
-    match change {
-        LinkChange { latency: Some(_), .. } => FaultKind::Latency,
-        LinkChange { loss: Some(_), .. } => FaultKind::Loss,
-        LinkChange { bandwidth: Some(_), .. } => FaultKind::Bandwidth,
-        _ => FaultKind::Other,
-    }
-}
 
 impl FaultScheduler {
     pub fn faults(&self) -> Vec<model::FaultLine> {
@@ -29,14 +19,13 @@ impl FaultScheduler {
     }
 
     fn fault_line(&self, entry: &Entry) -> Option<model::FaultLine> {
-        let listing = entry.listing.as_ref()?;
-        let (kind, selections) = match entry.fault() {
-            Some(Fault::Kill(nodes)) => (FaultKind::Kill, vec![nodes]),
-            Some(Fault::Pause(nodes)) => (FaultKind::Pause, vec![nodes]),
-            Some(Fault::Partition { groups }) => (FaultKind::Partition, groups.iter().collect()),
-            Some(Fault::Link { from, to, change, .. }) if change.cut == Some(true) => (FaultKind::Cut, vec![from, to]),
-            Some(Fault::Link { change, .. }) => (link_kind(change), Vec::new()),
-            _ => (FaultKind::Other, Vec::new()),
+        let number = entry.number?;
+        let kind = entry.kind();
+        let selections = match entry.fault() {
+            Some(Fault::Kill(nodes) | Fault::Pause(nodes)) => vec![nodes],
+            Some(Fault::Partition { groups }) => groups.iter().collect(),
+            Some(Fault::Link { from, to, .. }) if kind == FaultKind::Cut => vec![from, to],
+            _ => Vec::new(),
         };
 
         let mut nodes: BTreeSet<u32> = selections.into_iter().flat_map(|nodes| nodes.iter(self.count)).collect();
@@ -46,12 +35,12 @@ impl FaultScheduler {
         }
 
         Some(model::FaultLine {
-            number: listing.number,
+            number,
             kind,
             nodes: nodes.into_iter().collect(),
             // The members of a class can change their names.
             text: entry.fault().map_or_else(|| entry.text.clone(), |fault| fault.named(&self.names)),
-            preset: listing.preset.clone(),
+            preset: entry.preset.clone(),
             since: entry.since,
             until: entry.until,
         })
@@ -64,27 +53,7 @@ impl FaultScheduler {
 
     /// What the user would undo next.
     pub(crate) fn next_undo(&self) -> Option<Undoable> {
-        let entry = self.in_force.next_undo()?;
-        let id = Some(entry.id);
-        let name = match &entry.effect {
-            Effect::Fault { .. } if entry.ending == Ending::Nothing => {
-                return Some(Undoable { id, ..Undoable::from(&self.fault_line(entry)?) });
-            }
-            Effect::Fault { .. } => "slow link",
-            Effect::Misconduct { how: Misconduct::Spam, .. } => "spam",
-            Effect::Misconduct { .. } => "misbehavior",
-            Effect::DoubleSpend { .. } => "double spend",
-            Effect::Mining(settings) => match settings.first() {
-                Some((node, MinerSetting::Rate(_))) if settings.len() == 1 => &format!("power of {}", self.names.of(*node)),
-                Some((_, MinerSetting::Switch(false))) => "mining off",
-                _ => "mining on",
-            },
-            Effect::Link { exists: true, .. } => "link",
-            Effect::Link { exists: false, .. } => "unlink",
-            Effect::Payments(true) => "payments on",
-            Effect::Payments(false) => "payments off",
-        };
-        Some(Undoable { id, fault: entry.number(), name: name.to_owned(), text: entry.text.clone() })
+        Some(self.in_force.next_undo()?.undoable(&self.names))
     }
 
     pub(in crate::run) const fn mines_on_request(&self) -> bool {
@@ -94,7 +63,7 @@ impl FaultScheduler {
     /// Why a killed node is down.
     pub fn kill_reason(&self, node: u32) -> String {
         let kill = self.in_force.iter().rfind(|entry| matches!(entry.fault(), Some(Fault::Kill(nodes)) if nodes.contains(node)));
-        match kill.zip(kill.and_then(Entry::number)) {
+        match kill.zip(kill.and_then(|kill| kill.number)) {
             Some((kill, number)) if kill.is_users => format!("killed manually (fault #{number})"),
             Some((_, number)) => format!("killed by the scenario (fault #{number})"),
             None => "killed by a fault".to_owned(),

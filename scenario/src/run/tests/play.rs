@@ -395,3 +395,26 @@ fn save_takes_a_name_and_says_what_it_has_left_out() {
     game.send(misbehave(Misconduct::Spam, 5));
     assert_eq!(game.send(UserCommand::SavePreset), "1 as None; without the misbehavior of nodes");
 }
+
+#[test]
+fn clearing_or_undoing_nothing_leaves_the_verdict() {
+    let preset = Preset::find("partition-heal").unwrap();
+    let plan = Plan::new(&preset);
+    let scenario = Scenario::simulated(&preset).settings(RunSettings { allows_play: true, ..RunSettings::default() });
+    let mut runner = scenario.into_runner();
+    runner.start();
+    assert!(plan.timeline.iter().all(|entry| !entry.at.is_zero()), "a fault is active from the start");
+
+    for command in [UserCommand::ClearFaults.into(), UserCommand::Undo(None).into(), RunCommand::UndoLatest] {
+        runner.handle_command(command.into());
+        assert!(!runner.judge.is_waived());
+    }
+
+    // Programs have always been able to clear an empty list.
+    let (request, mut reply) = CommandRequest::with_reply(UserCommand::ClearFaults);
+    runner.handle_command(request);
+    assert_eq!(reply.try_recv(), Ok(Ok("there is no fault to undo".to_owned())));
+
+    runner.handle_command(UserCommand::Publish(0).into());
+    assert!(runner.judge.is_waived());
+}

@@ -2,7 +2,7 @@
 
 use super::finding::{Dissent, Finding};
 use super::{Survey, WARM_UP, has_no_peers, is_settled};
-use crate::state::model::{Link, LinkEnd, Node, NodeState, Snapshot};
+use crate::state::model::{Host, HostKind, Link, LinkEnd, Node, NodeState, Snapshot};
 use rumormill_node::chain::BlockId;
 use rumormill_node::small_map::SmallMap;
 use std::cmp::Reverse;
@@ -24,7 +24,7 @@ pub(crate) fn partitions(snapshot: &Snapshot) -> Vec<Vec<&Node>> {
     }
     let mut parents: Vec<usize> = (0..snapshot.nodes.len()).collect();
     // In a class, the dashboard gets the blocks of all members, but does not pass them on between those that a fault separates.
-    let is_class_with_cuts = snapshot.ranking.is_some() && snapshot.links.iter().any(|link| link.cut);
+    let is_class_with_cuts = Host::deduced_from(snapshot).kind == HostKind::Class && snapshot.links.iter().any(|link| link.cut);
     let connects = |link: &&Link| !(link.cut || is_class_with_cuts && link.from == 0);
     for link in snapshot.links.iter().filter(connects) {
         let LinkEnd::Node(to) = link.to else { continue };

@@ -4,7 +4,8 @@ use super::is_settled;
 use super::links::BadLink;
 use super::readiness::{is_harmless, needs_peers};
 use crate::state::model::{
-    AbsentPeer, Ban, ExpectationLine, FaultKind, Node, Obstacle, Payment, Peer, ProblemKind, Severity, Snapshot, Subject,
+    AbsentPeer, Ban, ExpectationLine, FaultKind, Host, HostKind, Node, Obstacle, Payment, Peer, ProblemKind, Severity, Snapshot,
+    Subject,
 };
 use crate::state::records::Reason;
 use rumormill_node::proto::Failure;
@@ -231,8 +232,8 @@ impl<'a> Finding<'a> {
 
     /// Whether the user has asked for it, with a command or a preset.
     pub(super) fn is_intended(&self, snapshot: &'a Snapshot) -> bool {
-        // Only a cluster has a seed. The members of a class act on their own.
-        let is_cluster = snapshot.seed.is_some();
+        // The members of a class act on their own.
+        let is_cluster = Host::deduced_from(snapshot).kind == HostKind::Cluster;
         match self {
             Self::Down(node) if is_cluster && node.reason.as_deref().map(Reason::of) == Some(Reason::Stopped) => true,
             Self::Down(node) => snapshot.active_fault(FaultKind::Kill, node.index).is_some(),

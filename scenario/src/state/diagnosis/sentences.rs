@@ -4,7 +4,9 @@ use super::finding::{Barrier, Dissent, Finding, Isolation, Standstill};
 use super::payment_status::describe_payment;
 use super::{LinkTrouble, behind, time_since};
 use crate::state::limits::BREAKS_WINDOW;
-use crate::state::model::{Ban, Node, Obstacle, Payment, PaymentStatus, Peer, Problem, Remedy, RunKind, Snapshot};
+use crate::state::model::{
+    Ban, Capability, Host, Node, Obstacle, Payment, PaymentStatus, Peer, Problem, Remedy, RunKind, Snapshot,
+};
 use crate::state::records::Reason;
 use crate::state::topics::journal::CRASHES;
 use crate::values::format::{self, enumerate, exact, plural};
@@ -168,8 +170,7 @@ fn down(snapshot: &Snapshot, node: &Node) -> Words {
         _ => say(format!("{name} is down")),
     };
     let remedy = match snapshot.kind {
-        // Members of a class run on other machines.
-        _ if snapshot.controls.faults && snapshot.ranking.is_none() && !snapshot.is_own_node() => Remedy::Restart,
+        _ if Host::deduced_from(snapshot).can(Capability::ClusterFaults) => Remedy::Restart,
         RunKind::Watch if !snapshot.is_single() => Remedy::ShowLastLines,
         _ => Remedy::ShowLog,
     };

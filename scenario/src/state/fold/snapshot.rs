@@ -36,10 +36,6 @@ impl Fold {
         snapshot.next_block = self.payments.next_block();
 
         snapshot.logs = self.log.output();
-        // The protocol of a class is not what its teacher watches.
-        if snapshot.ranking.is_none() {
-            snapshot.sequence = self.sequence.snapshot(&snapshot.failures, &self.names);
-        }
     }
 
     fn output_nodes(&self, now: RunTime) -> Vec<Node> {

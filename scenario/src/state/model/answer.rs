@@ -1,8 +1,9 @@
 //! What a host answers to a [`HostCommand`](super::HostCommand).
 
+use super::host::NO_PROOF_OF_WORK;
 use super::{Misconduct, RelayKind};
 use crate::preset::DoubleSpend;
-use rumormill_node::chain::Hash256;
+use rumormill_node::chain::{Hash256, NodeId};
 use std::time::Duration;
 
 #[doc(hidden)]
@@ -59,6 +60,8 @@ pub enum Began {
     Newcomer(u32),
     Restart(u32),
     Link(u32, u32),
+    /// A node's ban of this peer.
+    Ban(NodeId),
     /// Each of these nodes mines with so many hashes per second from now on.
     Mining(Vec<(u32, u64)>),
 }
@@ -82,9 +85,7 @@ pub enum Sent {
 #[doc(hidden)]
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Refusal {
-    #[error("this run is read-only (--readonly)")]
-    ReadOnly,
-    /// This kind of host never takes the command.
+    /// The host doesn't take such commands.
     #[error("{0}")]
     Unsupported(&'static str),
     /// Things already are as the command would have them.
@@ -96,8 +97,7 @@ pub enum Refusal {
 }
 
 impl Refusal {
-    pub const NEEDS_CLUSTER: Self = Self::Unsupported("only a cluster can do that");
-    pub const NEEDS_PROOF_OF_WORK: Self = Self::Unsupported("only a block with proof of work can be mined on request");
+    pub const NEEDS_PROOF_OF_WORK: Self = Self::Unsupported(NO_PROOF_OF_WORK);
 }
 
 impl From<String> for Refusal {

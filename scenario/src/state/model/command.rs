@@ -1,28 +1,12 @@
-//! Commands from the dashboard and RPC to their host: a cluster, a single node, a watcher or a replay.
+//! Commands from the dashboard and RPC to their [`Host`](super::Host).
+//!
+//! A host matches each group without a wildcard, and refuses by name what it doesn't take. So the compiler points out every host
+//! that has yet to decide about a new command.
 
 use super::{ClassTopology, Misconduct, Transfer};
 use crate::preset::{DoubleSpend, Fault, TimedFault};
 use crate::values::Selection;
 use std::time::Duration;
-
-/// The commands that a run supports. The keys of the others are disabled.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Abilities {
-    /// Inject and undo faults.
-    pub faults: bool,
-    /// Connect, disconnect, ban and unban peers.
-    pub peers: bool,
-    /// Pause the run.
-    pub pause: bool,
-    /// Process a single event of a paused run.
-    pub step: bool,
-    /// Change the speed.
-    pub speed: bool,
-    /// More nodes can join the run.
-    pub joining: bool,
-    /// Start and stop the automatic payments.
-    pub traffic: bool,
-}
 
 /// Identifies something that is in force. Unlike the number of a fault, it is never shown.
 #[doc(hidden)]
@@ -33,24 +17,104 @@ pub struct EntryId(pub u64);
 #[doc(hidden)]
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum HostCommand {
+    Playback(PlaybackRequest),
+    /// A request for the node with this index.
+    Node(u32, NodeRequest),
+    Fault(FaultRequest),
+    Run(RunRequest),
+}
+
+/// Changes what is shown of a run, and how fast. It has no effect on the nodes.
+#[doc(hidden)]
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum PlaybackRequest {
     Quit,
+    /// Pause or resume the run.
+    TogglePause,
+    /// Process a single event of a paused run.
+    Step,
+    /// Percent of real time, or [`Clock::FULL_SPEED`](super::Clock::FULL_SPEED).
+    Speed(u32),
+    /// Go to a moment of the recording.
+    Seek(Duration),
+    /// Go to the [slide](super::Snapshot::slide) with this number, and pause there. A live run can only go to its next one. Asking for
+    /// that again while it is on its way skips the wait.
+    Slide(u32),
+    /// Show the messages between a node and the peer with this id or address, in place of any others; `None` when the user has left.
+    Listen(Option<(u32, String)>),
+}
+
+/// Something that one node does itself, wherever it runs.
+#[doc(hidden)]
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum NodeRequest {
+    /// Publish a test message.
+    Publish,
+    /// Publish a line for people to read.
+    Rumor { text: String },
+    /// Pay from the node's account.
+    Pay {
+        /// The account, 64 hex digits.
+        to: String,
+        /// The name that the user knows it by, or the account.
+        name: String,
+        /// In hundredths of a coin.
+        amount: u64,
+        /// What the miner gets, in hundredths of a coin.
+        fee: u64,
+    },
+    /// Bump or cancel a waiting payment of the node's account.
+    Replace {
+        /// What takes its place, with the same nonce and a higher fee.
+        transfer: Transfer,
+    },
+    /// Mine blocks at once, whether the node mines or not.
+    Mine { blocks: u32 },
+    /// Stop mining, or resume it at the hash rate that the node had.
+    Mining { is_on: bool },
+    Connect {
+        /// As typed: `127.0.0.1:8081`, a host name with a port, or the name of a node of the cluster.
+        address: String,
+    },
+    /// Remove an address from the address book.
+    Forget {
+        /// As typed: `127.0.0.1:8081`, a host name with a port, or the name of a node of the cluster.
+        address: String,
+    },
+    Disconnect {
+        /// The peer's id, 64 hex digits.
+        id: String,
+        /// The name that the user knows it by.
+        name: String,
+    },
+    Ban {
+        /// The peer's id, 64 hex digits.
+        id: String,
+        /// The name that the user knows it by.
+        name: String,
+        /// `None`: the default, which rises with each ban of the peer.
+        duration: Option<Duration>,
+    },
+    Unban {
+        /// The peer's id, 64 hex digits, or the banned IP address.
+        id: String,
+        /// The name that the user knows it by.
+        name: String,
+    },
+}
+
+/// Puts something in force, or ends it early.
+#[doc(hidden)]
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum FaultRequest {
     /// Inject a fault, which ends after its duration or when it is undone.
     Inject(TimedFault),
-    /// End the pause of a node.
-    Resume(u32),
-    /// Undo the fault with this number, or the last one.
-    Undo(Option<u32>),
-    /// Undo the latest thing in force, whether it is a fault or not. The dashboard names the one that it has offered to undo.
-    UndoLatest(Option<EntryId>),
-    ClearFaults,
     /// Have a node break the rules for a while.
     Misbehave {
         node: u32,
         how: Misconduct,
         duration: Duration,
     },
-    /// End that early, or the node's double spend.
-    Behave(u32),
     DoubleSpend {
         attacker: u32,
         attempt: DoubleSpend,
@@ -65,22 +129,34 @@ pub enum HostCommand {
         /// Bytes per second that each peer can send it until it has caught up, so that its download can be watched.
         bandwidth: Option<u64>,
     },
-    /// Stop or start mining.
-    Mining {
-        /// `None`: all miners.
-        node: Option<u32>,
-        is_on: bool,
-        /// Hashes per second; `None`: as many as before.
-        rate: Option<u64>,
-    },
-    /// Pause or resume the run.
-    TogglePause,
-    /// Process a single event of a paused run.
-    Step,
-    /// Percent of real time, or [`Clock::FULL_SPEED`](super::Clock::FULL_SPEED).
-    Speed(u32),
-    /// Go to a moment of the recording.
-    Seek(Duration),
+    Undo(UndoTarget),
+}
+
+/// Which of the things in force the user wants to end.
+#[doc(hidden)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum UndoTarget {
+    /// The latest one, whether it is a fault or a change. The dashboard names the one that it has offered to undo.
+    Latest(Option<EntryId>),
+    /// The fault with this number, or else the latest fault.
+    Fault(Option<u32>),
+    AllFaults,
+    /// The fault that pauses this node.
+    Pause(u32),
+    /// This node's misbehavior or double spend.
+    Misbehavior(u32),
+}
+
+/// Concerns the run as a whole, or needs a host that knows all its nodes.
+#[doc(hidden)]
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum RunRequest {
+    /// Stop or resume the mining of all nodes.
+    AllMining { is_on: bool },
+    /// Have a node of a cluster mine with so many hashes per second.
+    HashRate { node: u32, rate: u64 },
+    /// Start or stop the automatic payments.
+    ToggleTraffic,
     /// Save the user's changes as a preset, under this name if there is one.
     SavePreset(Option<String>),
     /// Save the chains of all nodes. The answer is the number of the snapshot.
@@ -89,83 +165,12 @@ pub enum HostCommand {
     RestoreChains(Option<usize>),
     /// Link the members of a class in another way.
     Topology(ClassTopology),
-    /// Publish a test message from a node.
-    Publish(u32),
-    /// Publish a line for people to read.
-    Rumor {
-        node: u32,
-        text: String,
-    },
-    /// Start or stop the automatic payments.
-    ToggleTraffic,
-    /// Pay from the account of a node.
-    Pay {
-        node: u32,
-        /// The account, 64 hex digits.
-        to: String,
-        /// The name that the user knows it by, or the account.
-        name: String,
-        /// In hundredths of a coin.
-        amount: u64,
-        /// What the miner gets, in hundredths of a coin.
-        fee: u64,
-    },
-    Connect {
-        node: u32,
-        /// As typed: `127.0.0.1:8081`, or the name of a node of the cluster.
-        address: String,
-    },
-    Disconnect {
-        node: u32,
-        /// The peer's id, 64 hex digits.
-        id: String,
-        /// The name that the user knows it by.
-        name: String,
-    },
-    Ban {
-        node: u32,
-        /// The peer's id, 64 hex digits.
-        id: String,
-        /// The name that the user knows it by.
-        name: String,
-        /// `None`: the default, which rises with each ban of the peer.
-        duration: Option<Duration>,
-    },
-    Unban {
-        node: u32,
-        /// The peer's id, 64 hex digits, or the banned IP address.
-        id: String,
-        /// The name that the user knows it by.
-        name: String,
-    },
-    /// Bump or cancel a waiting payment of a node's account.
-    Replace {
-        node: u32,
-        /// What takes its place, with the same nonce and a higher fee.
-        transfer: Transfer,
-    },
-    /// Remove an address from a node's address book.
-    Forget {
-        node: u32,
-        /// As typed: `127.0.0.1:8081`, a host name with a port, or the name of a node of the cluster.
-        address: String,
-    },
-    /// Mine blocks at once, whether the node mines or not.
-    Mine {
-        node: u32,
-        blocks: u32,
-    },
     /// Remove a watched node that doesn't run from the dashboard, until it starts again.
     Dismiss(u32),
-    /// Show the messages between a node and the peer with this id or address, in place of any others; `None` when the user has left.
-    Listen(Option<(u32, String)>),
-    /// Go to the [slide](super::Snapshot::slide) with this number, and pause there. A live run can only go to its next one. Asking for
-    /// that again while it is on its way skips the wait.
-    Slide(u32),
 }
 
-impl HostCommand {
-    /// The command for a fault as a preset has it.
+impl FaultRequest {
+    /// The request for a fault as a preset has it.
     pub fn inject(kind: Fault, duration: Option<Duration>) -> Self {
         match (kind, duration) {
             (Fault::DoubleSpend { attacker, attempt }, None) => Self::DoubleSpend { attacker, attempt, share: None },
@@ -173,23 +178,28 @@ impl HostCommand {
             (kind, duration) => Self::Inject(TimedFault { kind, duration }),
         }
     }
+}
 
-    /// Whether it only concerns what is shown of the run, and how fast.
-    pub const fn is_playback(&self) -> bool {
-        use HostCommand::{Listen, Quit, Seek, Slide, Speed, Step, TogglePause};
-        matches!(self, Quit | TogglePause | Step | Speed(_) | Seek(_) | Listen(_) | Slide(_))
+impl HostCommand {
+    /// The command for a fault as a preset has it.
+    pub fn inject(kind: Fault, duration: Option<Duration>) -> Self {
+        Self::Fault(FaultRequest::inject(kind, duration))
     }
 
-    /// Whether it changes what the nodes do, and not only how the run is shown or saved.
+    pub const fn undo(target: UndoTarget) -> Self {
+        Self::Fault(FaultRequest::Undo(target))
+    }
+
+    /// Whether the command changes what the nodes do, and not only how the run is shown or saved.
     pub const fn changes_network(&self) -> bool {
-        !self.is_playback() && !matches!(self, Self::SavePreset(_) | Self::SaveChains)
+        !matches!(self, Self::Playback(_) | Self::Run(RunRequest::SavePreset(_) | RunRequest::SaveChains))
     }
 
     /// How long a fault or a ban lasts; `None` for other commands.
     pub fn duration_mut(&mut self) -> Option<&mut Option<Duration>> {
         match self {
-            Self::Inject(fault) if fault.kind.is_edit() => None,
-            Self::Inject(TimedFault { duration, .. }) | Self::Ban { duration, .. } => Some(duration),
+            Self::Fault(FaultRequest::Inject(fault)) if !fault.kind.is_edit() => Some(&mut fault.duration),
+            Self::Node(_, NodeRequest::Ban { duration, .. }) => Some(duration),
             _ => None,
         }
     }

@@ -1,6 +1,6 @@
-//! A host's answers, its next undo and its settings. Only its own dashboard needs them, so recordings and watchers don't get them.
+//! What a host is, its answers, its next undo and its settings. Only its own dashboard needs them, so recordings and watchers don't get them.
 
-use super::{Answer, EntryId, FaultKind, FaultLine};
+use super::{Answer, EntryId, FaultKind, FaultLine, Host, Snapshot};
 use std::net::SocketAddr;
 
 /// The latest answers that are kept: more than a held key causes between two snapshots.
@@ -14,8 +14,7 @@ const SHORT_TEXT: usize = 12;
 pub enum HostReport {
     Answer(Answer),
     NextUndo(Option<Undoable>),
-    NoProofOfWork,
-    NoMisbehavior,
+    Identity(Host),
     Directions(Directions),
     HiddenExpectations(usize),
 }
@@ -23,16 +22,14 @@ pub enum HostReport {
 #[doc(hidden)]
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct HostStatus {
+    /// `None` for the programs of earlier releases, which don't declare it.
+    identity: Option<Host>,
     /// In the order in which they were given.
     answers: Vec<Answer>,
     /// The number of answers since the run began.
     pub answer_count: usize,
     /// `None` if there is nothing to undo, or the host has only faults.
     pub next_undo: Option<Undoable>,
-    /// Blocks take time instead of hashes, so nothing can hurry them.
-    pub lacks_proof_of_work: bool,
-    /// The node is on a public network.
-    pub must_behave: bool,
     pub directions: Directions,
     /// How many of the first expectations the dashboard leaves out. Those of a protocol come after them.
     pub(crate) hidden_expectations: usize,
@@ -47,10 +44,17 @@ impl HostStatus {
                 self.answer_count += 1;
             }
             HostReport::NextUndo(next) => self.next_undo = next,
-            HostReport::NoProofOfWork => self.lacks_proof_of_work = true,
-            HostReport::NoMisbehavior => self.must_behave = true,
+            HostReport::Identity(host) => self.identity = Some(host),
             HostReport::Directions(directions) => self.directions = directions,
             HostReport::HiddenExpectations(count) => self.hidden_expectations = count,
+        }
+    }
+
+    /// The host as of one of its snapshots, whose [`controls`](Snapshot::controls) a program can narrow at any time.
+    pub fn identity(&self, snapshot: &Snapshot) -> Host {
+        match self.identity {
+            Some(host) => Host { abilities: snapshot.controls, ..host },
+            None => Host::deduced_from(snapshot),
         }
     }
 
@@ -87,15 +91,20 @@ pub struct Undoable {
     pub text: String,
 }
 
+impl Undoable {
+    /// The [`name`](Self::name) of a fault that the list of faults describes with this text.
+    pub(crate) fn name_of_fault(kind: FaultKind, number: u32, text: &str) -> String {
+        match kind {
+            FaultKind::Kill | FaultKind::Pause | FaultKind::Other if text.chars().count() <= SHORT_TEXT => text.to_owned(),
+            FaultKind::Other => format!("fault #{number}"),
+            kind => kind.into_str().to_owned(),
+        }
+    }
+}
+
 impl From<&FaultLine> for Undoable {
     fn from(fault: &FaultLine) -> Self {
-        let name = match fault.kind {
-            FaultKind::Kill | FaultKind::Pause | FaultKind::Other if fault.text.chars().count() <= SHORT_TEXT => {
-                fault.text.clone()
-            }
-            FaultKind::Other => format!("fault #{}", fault.number),
-            kind => kind.into_str().to_owned(),
-        };
+        let name = Self::name_of_fault(fault.kind, fault.number, &fault.text);
         Self { id: None, fault: Some(fault.number), name, text: fault.text.clone() }
     }
 }

@@ -37,17 +37,6 @@ impl Snapshot {
         self.conversations.iter().find(|conversation| conversation.node == node && conversation.peer == peer)
     }
 
-    /// Whether the run is one node in a network of others, and not a cluster or a class.
-    pub fn is_single(&self) -> bool {
-        self.is_single_with(self.nodes.len())
-    }
-
-    /// The same for a snapshot whose nodes are not filled in yet.
-    pub(crate) const fn is_single_with(&self, nodes: usize) -> bool {
-        let can_grow = self.controls.joining || self.controls.faults && !self.is_own_node();
-        nodes == 1 && self.seed.is_none() && self.ranking.is_none() && !can_grow
-    }
-
     /// Whether this is the run of `rumormill node`, rather than a view of it from elsewhere.
     #[doc(hidden)]
     pub const fn is_own_node(&self) -> bool {

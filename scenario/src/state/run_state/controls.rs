@@ -77,7 +77,7 @@ impl RunState {
             RunEvent::Log { node, target, text, .. } if target == EVENTS => self.events.add_action(now, *node, text),
             RunEvent::Log { level, node, target, text } => {
                 if target == FAULTS {
-                    self.events.add_fault(setting(&self.base, &self.fold), now, text);
+                    self.events.add_fault(setting(self.host(), &self.fold), now, text);
                     self.fold.sequence.add_fault(at.output(), text);
                 }
                 self.log(now, *level, *node, target, text);

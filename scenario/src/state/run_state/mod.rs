@@ -10,7 +10,7 @@ use crate::limits::{MAX_PAYMENT, MAX_SAMPLE_PAYMENT};
 use crate::preset::Stage;
 use crate::state::diagnosis::{Assessment, History, examine};
 use crate::state::fold::{Fold, Novelty};
-use crate::state::model::{Clock, HostReport, HostStatus, LogLevel, Past, RunKind, RunSnapshot, Snapshot};
+use crate::state::model::{Clock, Host, HostKind, HostReport, HostStatus, LogLevel, Past, RunKind, RunSnapshot, Snapshot};
 use crate::state::records::{Incident, Record, RunInfo};
 use crate::state::topics::journal::Journal;
 use crate::state::topics::log::{LogEntry, is_users_payment};
@@ -76,7 +76,14 @@ impl RunState {
     /// Call it after the records that came before the report, so that a snapshot with a receipt also lists its fault.
     #[doc(hidden)]
     pub fn report(&mut self, report: HostReport) {
+        if let HostReport::Identity(host) = report {
+            self.base.controls = host.abilities;
+        }
         Arc::make_mut(&mut self.host).update(report);
+    }
+
+    fn host(&self) -> Host {
+        self.host.identity(&self.base)
     }
 
     /// Handles an event of a node.
@@ -103,7 +110,7 @@ impl RunState {
 
         self.fail_handovers(at, index);
         // An event is described before it is applied, while the connection that it closes still has a name.
-        let happening = incidents::happening(setting(&self.base, &self.fold), at, index, event);
+        let happening = incidents::happening(setting(self.host(), &self.fold), at, index, event);
         self.fold.apply_event(at, index, event);
 
         if let Some(what) = happening {
@@ -138,7 +145,7 @@ impl RunState {
             })
         });
         text.extend(self.routine.summary(index, event));
-        let generated = if setting(&self.base, &self.fold).is_cluster { MAX_PAYMENT } else { MAX_SAMPLE_PAYMENT };
+        let generated = if setting(self.host(), &self.fold).is_cluster { MAX_PAYMENT } else { MAX_SAMPLE_PAYMENT };
         let is_users_payment = is_users_payment(event, generated);
         self.fold.log.add(LogEntry {
             at,
@@ -176,7 +183,7 @@ impl RunState {
         if self.fold.has_journals() {
             self.fold.add_to_journal(index, incident);
         } else if is_news {
-            self.events.add_incident(setting(&self.base, &self.fold), index, incident);
+            self.events.add_incident(setting(self.host(), &self.fold), index, incident);
         }
     }
 
@@ -194,7 +201,7 @@ impl RunState {
 
     /// What [`Snapshot::is_single`] says, without the cost of a snapshot.
     pub(crate) fn is_single(&self) -> bool {
-        setting(&self.base, &self.fold).is_single
+        setting(self.host(), &self.fold).is_single
     }
 
     /// The time since the run began up to which states are updated.
@@ -223,12 +230,16 @@ impl RunState {
             snapshot.failures.retain(|failure| failure.is_of_protocol());
         }
         self.fold.fill(&mut snapshot, at);
+        // The protocol of a class is not what its teacher watches.
+        if self.host().kind != HostKind::Class {
+            snapshot.sequence = self.fold.sequence.snapshot(&snapshot.failures, &self.fold.names);
+        }
 
         // The path at a single node is only the part that it sees.
         let with_miners = !self.is_single();
         let relays = self.fold.relays.output(&self.fold.names, with_miners);
         snapshot.relays = feed::with_reorgs(relays, &snapshot.reorgs, &self.fold.names);
-        self.events.fill(setting(&self.base, &self.fold), &mut snapshot);
+        self.events.fill(setting(self.host(), &self.fold), &mut snapshot);
 
         let diagnosis = examine(&snapshot, self.events.last_action().map(|at| now.since(at)));
         self.history.observe(&snapshot, &diagnosis.assessment, diagnosis.causes, now);
@@ -262,7 +273,7 @@ impl RunState {
 
     /// The past of the network that this state has itself.
     fn past(&mut self, snapshot: &Snapshot) -> Past {
-        let past = self.events.past(setting(&self.base, &self.fold), snapshot, &self.history);
+        let past = self.events.past(setting(self.host(), &self.fold), snapshot, &self.history);
         Past { assessment: Some(self.assessment()), ..past }
     }
 
@@ -278,9 +289,8 @@ impl RunState {
     }
 }
 
-fn setting<'a>(base: &Snapshot, fold: &'a Fold) -> Setting<'a> {
-    // Only a cluster has a seed.
-    Setting { fold, is_single: base.is_single_with(fold.nodes.len()), is_cluster: base.seed.is_some() }
+fn setting(host: Host, fold: &Fold) -> Setting<'_> {
+    Setting { fold, is_single: host.is_single(fold.nodes.len()), is_cluster: host.kind == HostKind::Cluster }
 }
 
 fn opened(stage: &Stage) -> Option<Arc<Stage>> {

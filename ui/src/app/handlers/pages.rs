@@ -78,8 +78,8 @@ impl Pages {
         let view = ui.view();
         match action {
             Action::Show(other) => return Outcome::open_view(other),
-            Action::NextView => return Outcome::Switch(Screen::View(view.step(1, &ui.snapshot))),
-            Action::PreviousView => return Outcome::Switch(Screen::View(view.step(ViewId::ALL.len() - 1, &ui.snapshot))),
+            Action::NextView => return Outcome::Switch(Screen::View(view.step(1, ui))),
+            Action::PreviousView => return Outcome::Switch(Screen::View(view.step(ViewId::ALL.len() - 1, ui))),
             Action::NextPanel if self.view(ui).step_sideways(ui, 1) => {}
             Action::PreviousPanel if self.view(ui).step_sideways(ui, -1) => {}
             Action::NextPanel => self.move_focus(1, ui),
@@ -142,7 +142,7 @@ impl Pages {
     /// Opens a screen, from which going back returns to the current one.
     pub(crate) fn open(&mut self, screen: Screen, ui: &mut UiState) -> Outcome {
         let view = screen.view();
-        if view != ui.view() && !view.applies_to(&ui.snapshot) {
+        if view != ui.view() && !view.applies_to(ui) {
             return Outcome::Rejected(format!(
                 "the {} view is only for a cluster: try `{} cluster`",
                 view.name(),
@@ -166,7 +166,7 @@ impl Pages {
     pub(crate) fn leave(&mut self, pop: fn(&mut Location), ui: &mut UiState) -> Outcome {
         pop(&mut ui.location);
         // A view may have been opened before the run turned out to be a single node.
-        if matches!(ui.screen(), Screen::View(view) if !view.applies_to(&ui.snapshot)) {
+        if matches!(ui.screen(), Screen::View(view) if !view.applies_to(ui)) {
             return self.switch(Screen::View(ViewId::Node), ui);
         }
 
@@ -177,6 +177,6 @@ impl Pages {
 
 /// Whether the Cluster view is shown for one node, which no others can join.
 pub(crate) fn has_nothing_to_compare(ui: &UiState) -> bool {
-    let is_alone = ui.snapshot.nodes.len() == 1 && !ui.snapshot.controls.joining;
+    let is_alone = ui.snapshot.nodes.len() == 1 && !ui.host.abilities.joining;
     is_alone && matches!(ui.screen(), Screen::View(ViewId::Cluster))
 }

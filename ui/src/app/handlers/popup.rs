@@ -6,7 +6,7 @@ use crate::input::{payment, rumor};
 use crate::keys::Action;
 use crate::state::UiState;
 use crate::views::View;
-use rumormill_scenario::state::model::HostCommand;
+use rumormill_scenario::state::model::{HostCommand, NodeRequest};
 
 pub(crate) fn perform(action: Action, open: &mut Option<PopUp>, view: &mut dyn View, ui: &UiState) -> Outcome {
     let Some(popup) = open else { return Outcome::Nothing };
@@ -31,7 +31,7 @@ fn submit(popup: &PopUp, view: &mut dyn View, ui: &UiState) -> Result<Outcome, M
         return payment::submit(popup, ui);
     }
     if let Some(command) = popup.command() {
-        if let HostCommand::Rumor { text, .. } = &command {
+        if let HostCommand::Node(_, NodeRequest::Rumor { text, .. }) = &command {
             rumor::check_length(text).map_err(|text| Mistake { field: None, text })?;
         }
         return Ok(Outcome::Send(command));

@@ -7,7 +7,7 @@ use crate::state::UiState;
 use crate::view_id::ViewId;
 use crate::views::logs::is_watched_and_down;
 use crate::widgets::list::row_step;
-use rumormill_scenario::state::model::{Problem, ProblemKind, Snapshot, Subject};
+use rumormill_scenario::state::model::{Problem, ProblemKind, Subject};
 
 /// What an action is for while the list is open.
 #[derive(Clone, Copy)]
@@ -35,8 +35,8 @@ impl Purpose {
 }
 
 /// The view in which the keys work that problems name.
-pub(crate) fn home(snapshot: &Snapshot) -> ViewId {
-    if snapshot.is_single() { ViewId::Node } else { ViewId::Cluster }
+pub(crate) fn home(ui: &UiState) -> ViewId {
+    if ui.is_single() { ViewId::Node } else { ViewId::Cluster }
 }
 
 /// Performs an action for the [list](Purpose::List).
@@ -72,7 +72,7 @@ pub(crate) fn select_subject(problem: Option<&Problem>, action: Action, ui: &mut
         // Enter on its row opens its last log lines.
         Some((_, Subject::Node(_))) if ui.selected_node().is_some_and(is_watched_and_down) => return action,
         Some((_, Subject::Node(_))) => ViewId::Node,
-        Some((_, Subject::Cluster)) | None => home(&ui.snapshot),
+        Some((_, Subject::Cluster)) | None => home(ui),
     };
     if action == Action::Enter { Action::Show(details) } else { action }
 }

@@ -8,15 +8,15 @@ use crate::state::UiState;
 use crate::state::peer_rows::PeerRow;
 use crate::views::View;
 use rumormill_scenario::preset::Fault;
-use rumormill_scenario::state::model::HostCommand;
+use rumormill_scenario::state::model::{FaultRequest, HostCommand, NodeRequest, PlaybackRequest, RunRequest};
 
 pub(crate) fn perform(action: Action, view: &dyn View, ui: &UiState) -> Outcome {
     match action {
-        Action::Quit => Outcome::Send(HostCommand::Quit),
+        Action::Quit => Outcome::Send(HostCommand::Playback(PlaybackRequest::Quit)),
         Action::Publish => rumor::prompt(ui),
-        Action::Mine => Outcome::Send(HostCommand::Mine { node: ui.node, blocks: 1 }),
-        Action::Traffic => Outcome::Send(HostCommand::ToggleTraffic),
-        Action::Dismiss => Outcome::Send(HostCommand::Dismiss(ui.node)),
+        Action::Mine => Outcome::Send(HostCommand::Node(ui.node, NodeRequest::Mine { blocks: 1 })),
+        Action::Traffic => Outcome::Send(HostCommand::Run(RunRequest::ToggleTraffic)),
+        Action::Dismiss => Outcome::Send(HostCommand::Run(RunRequest::Dismiss(ui.node))),
         Action::Pay => {
             let peer = view.selected_peer(ui).and_then(PeerRow::connected);
             Outcome::Prompt(payment::form(ui, peer))
@@ -30,7 +30,8 @@ pub(crate) fn perform(action: Action, view: &dyn View, ui: &UiState) -> Outcome 
 
 /// Replaces what the user has typed for an address by the one that it stands for, if the dashboard knows it.
 pub(crate) fn with_known_address(mut command: HostCommand, ui: &UiState) -> HostCommand {
-    if let HostCommand::Connect { address, .. } | HostCommand::Forget { address, .. } = &mut command
+    if let HostCommand::Node(_, NodeRequest::Connect { address, .. }) | HostCommand::Node(_, NodeRequest::Forget { address, .. }) =
+        &mut command
         && let Some(known) = find_address(address, ui)
     {
         *address = known;
@@ -40,8 +41,11 @@ pub(crate) fn with_known_address(mut command: HostCommand, ui: &UiState) -> Host
 
 /// Whether a command is what nodes are marked for.
 pub(crate) const fn uses_up_marks(command: &HostCommand) -> bool {
-    let HostCommand::Inject(fault) = command else {
-        return matches!(command, HostCommand::Add { .. } | HostCommand::DoubleSpend { .. });
+    let HostCommand::Fault(FaultRequest::Inject(fault)) = command else {
+        return matches!(
+            command,
+            HostCommand::Fault(FaultRequest::Add { .. }) | HostCommand::Fault(FaultRequest::DoubleSpend { .. })
+        );
     };
     matches!(fault.kind, Fault::Connect { .. } | Fault::Unlink { .. } | Fault::Partition { .. })
 }
@@ -62,6 +66,6 @@ impl Listener {
         }
 
         self.link.clone_from(&link);
-        Some(HostCommand::Listen(link))
+        Some(HostCommand::Playback(PlaybackRequest::Listen(link)))
     }
 }

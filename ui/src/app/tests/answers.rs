@@ -92,7 +92,7 @@ fn refusal_stays_although_something_else_has_the_same_effect() {
 
     let mut snapshot = stopped_miner();
     snapshot.notice = Some((snapshot.clock.elapsed, "another client has stopped it".to_owned()));
-    let lines = last_lines(&mut app, &with_answers(snapshot, [Err(Refusal::ReadOnly)]));
+    let lines = last_lines(&mut app, &with_answers(snapshot, [Err(Refusal::Unsupported("this run is read-only (--readonly)"))]));
     assert!(lines.contains("this run is read-only"), "{lines}");
 }
 
@@ -106,6 +106,6 @@ fn undo_names_what_the_screen_offers_unless_the_user_is_ahead_of_it() {
 
     let screen = text(&drawn(&mut app, 80, 24));
     assert!(screen.contains("u undo hash power"), "{screen}");
-    assert_eq!(keys(&mut app, "u"), Some(HostCommand::UndoLatest(id)));
-    assert_eq!(keys(&mut app, "u"), Some(HostCommand::UndoLatest(None)));
+    assert_eq!(keys(&mut app, "u"), Some(HostCommand::undo(UndoTarget::Latest(id))));
+    assert_eq!(keys(&mut app, "u"), Some(HostCommand::undo(UndoTarget::Latest(None))));
 }

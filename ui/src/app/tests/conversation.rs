@@ -56,14 +56,14 @@ fn enter_on_a_peer_or_a_link_asks_for_its_messages_until_the_user_leaves() {
         let view = app.ui.view();
 
         let id = app.ui.snapshot.nodes[peer].id.clone();
-        assert_eq!(press(&mut app, "\n"), Some(HostCommand::Listen(Some((node, id)))), "{keys}");
+        assert_eq!(press(&mut app, "\n"), Some(HostCommand::Playback(PlaybackRequest::Listen(Some((node, id))))), "{keys}");
         assert!(screen(&mut app, 80, 24).contains("asking the node"));
-        assert_eq!(press_code(&mut app, KeyCode::Esc), Some(HostCommand::Listen(None)), "{keys}");
+        assert_eq!(press_code(&mut app, KeyCode::Esc), Some(HostCommand::Playback(PlaybackRequest::Listen(None))), "{keys}");
         assert_eq!(app.ui.view(), view);
     }
 
     for key in ["4", "6"] {
-        assert_eq!(press(&mut opened(GlyphSet::Unicode), key), Some(HostCommand::Listen(None)));
+        assert_eq!(press(&mut opened(GlyphSet::Unicode), key), Some(HostCommand::Playback(PlaybackRequest::Listen(None))));
     }
 }
 

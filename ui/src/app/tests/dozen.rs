@@ -117,7 +117,7 @@ fn dead_nodes_are_in_sight_on_any_screen() {
         let page = screen(&mut app, size);
         assert!(page.contains("✗ node12 down") && page.contains("▲ node11 no answer"), "{page}");
     }
-    assert_eq!(press(&mut app, "GD"), Some(HostCommand::Dismiss(12)));
+    assert_eq!(press(&mut app, "GD"), Some(HostCommand::Run(RunRequest::Dismiss(12))));
 }
 
 #[test]
@@ -146,7 +146,8 @@ fn short_help_fits_a_small_screen_and_has_only_keys_that_work() {
     let kinds =
         [snapshots::partitioned(snapshots::TICK), snapshots::single_node(snapshots::TICK), snapshots::replay(snapshots::TICK)];
     for snapshot in kinds {
-        for view in ViewId::ALL.iter().filter(|view| view.applies_to(&snapshot)) {
+        let first = showing(snapshot.clone());
+        for view in ViewId::ALL.iter().filter(|view| view.applies_to(&first.ui)) {
             let mut app = showing(snapshot.clone());
             press(&mut app, &format!("{}?", view.digit()));
             let page = screen(&mut app, (80, 24));
@@ -216,7 +217,7 @@ fn peer_can_be_named_wherever_an_address_is_expected() {
     let mut run = node_with_peers(2);
     run.disconnect(500, 0, 2, 2);
     let mut app = showing(run.run_snapshot(1_000));
-    let expected = HostCommand::Connect { node: 0, address: "127.0.0.1:8002".to_owned() };
+    let expected = HostCommand::Node(0, NodeRequest::Connect { address: "127.0.0.1:8002".to_owned() });
     assert_eq!(app.command_for(&Gesture::Command("connect :8002".to_owned())), Some(expected));
 
     assert_eq!(app.command_for(&Gesture::Command("pay 8001 1,50".to_owned())), None);

@@ -81,7 +81,7 @@ pub(super) fn press_code(app: &mut App, code: KeyCode) -> Option<HostCommand> {
 /// Presses the first key of an action and returns its command.
 pub(super) fn act(app: &mut App, action: Action) -> Option<HostCommand> {
     let mode = app.input_mode();
-    let mut enabled = app.keys.bindings().iter().filter(|binding| binding.is_enabled(mode, &app.ui.snapshot));
+    let mut enabled = app.keys.bindings().iter().filter(|binding| binding.is_enabled(mode, app.ui.key_context()));
     let Some(binding) = enabled.find(|binding| binding.action == action) else {
         panic!("{action:?} has no key in {mode:?}");
     };

@@ -13,7 +13,7 @@ fn check_key(action: Action) {
     let mut app = app();
     page(&mut app);
     match action {
-        Action::Quit => assert_eq!(act(&mut app, action), Some(HostCommand::Quit)),
+        Action::Quit => assert_eq!(act(&mut app, action), Some(HostCommand::Playback(PlaybackRequest::Quit))),
         Action::Help => {
             act(&mut app, action);
             assert!(page(&mut app).contains("Esc closes"));
@@ -287,13 +287,13 @@ fn check_key(action: Action) {
             act(&mut app, action);
             assert_eq!(app.ui.node, 0);
             show(&mut app, snapshots::replay(snapshots::TICK));
-            assert_eq!(act(&mut app, action), Some(HostCommand::Seek(Duration::ZERO)));
+            assert_eq!(act(&mut app, action), Some(HostCommand::Playback(PlaybackRequest::Seek(Duration::ZERO))));
         }
         Action::End => {
             act(&mut app, action);
             assert_eq!(app.ui.node, 7);
             show(&mut app, snapshots::replay(snapshots::TICK));
-            assert_eq!(act(&mut app, action), Some(HostCommand::Seek(Duration::from_secs(600))));
+            assert_eq!(act(&mut app, action), Some(HostCommand::Playback(PlaybackRequest::Seek(Duration::from_secs(600)))));
         }
         other => check_run_key(&mut app, other),
     }
@@ -303,7 +303,7 @@ fn check_run_key(app: &mut App, action: Action) {
     let duration = Some(Duration::from_secs(30));
     let link = |fault| HostCommand::inject(Fault::link(0, None, fault), Some(Duration::from_secs(60)));
     let replay = || snapshots::replay(snapshots::TICK);
-    let seek = |seconds| Some(HostCommand::Seek(Duration::from_secs(seconds)));
+    let seek = |seconds| Some(HostCommand::Playback(PlaybackRequest::Seek(Duration::from_secs(seconds))));
     match action {
         Action::Kill
         | Action::PauseNode
@@ -328,13 +328,13 @@ fn check_run_key(app: &mut App, action: Action) {
         Action::Restart => assert_eq!(act(app, action), Some(HostCommand::inject(Fault::Restart(0.into()), None))),
         Action::AddNode => {
             press(app, "jvjj");
-            let Some(HostCommand::Add { to, .. }) = act(app, action) else { panic!("no node is added") };
+            let Some(HostCommand::Fault(FaultRequest::Add { to, .. })) = act(app, action) else { panic!("no node is added") };
             assert_eq!(to, Selection::of_nodes([1, 3]));
         }
         Action::DoubleSpend => {
             assert_eq!(act(app, action), None, "it opens a pop-up");
             let attempt = DoubleSpend { give_up: 6, ..DoubleSpend::against(1) };
-            let attack = HostCommand::DoubleSpend { attacker: 0, attempt, share: Some(750_000) };
+            let attack = HostCommand::Fault(FaultRequest::DoubleSpend { attacker: 0, attempt, share: Some(750_000) });
             assert_eq!(act(app, Action::Confirm), Some(attack));
         }
         Action::RemoveNode | Action::HashPower => {
@@ -375,31 +375,31 @@ fn check_run_key(app: &mut App, action: Action) {
             act(app, Action::Partition);
             assert_eq!(act(app, Action::Confirm), Some(HostCommand::inject(Fault::separate([0]), LINK_FAULT)));
         }
-        Action::Undo => assert_eq!(act(app, action), Some(HostCommand::UndoLatest(None))),
+        Action::Undo => assert_eq!(act(app, action), Some(HostCommand::undo(UndoTarget::Latest(None)))),
         Action::UndoSelected => {
             act(app, Action::Show(ViewId::Faults));
-            assert_eq!(act(app, action), Some(HostCommand::Undo(Some(1))));
+            assert_eq!(act(app, action), Some(HostCommand::undo(UndoTarget::Fault(Some(1)))));
             act(app, Action::Down);
-            assert_eq!(act(app, action), Some(HostCommand::Undo(Some(2))));
+            assert_eq!(act(app, action), Some(HostCommand::undo(UndoTarget::Fault(Some(2)))));
         }
         Action::ClearFaults => {
             act(app, Action::Show(ViewId::Faults));
             assert_eq!(act(app, action), None, "it opens a pop-up");
             assert!(page(app).contains("Undo all 2 faults"));
-            assert_eq!(act(app, Action::Confirm), Some(HostCommand::ClearFaults));
+            assert_eq!(act(app, Action::Confirm), Some(HostCommand::undo(UndoTarget::AllFaults)));
         }
         Action::SavePreset => {
             act(app, Action::Show(ViewId::Faults));
-            assert_eq!(act(app, action), Some(HostCommand::SavePreset(None)));
+            assert_eq!(act(app, action), Some(HostCommand::Run(RunRequest::SavePreset(None))));
         }
         Action::Mine => {
             app.ui.node = 3;
-            assert_eq!(act(app, action), Some(HostCommand::Mine { node: 3, blocks: 1 }));
+            assert_eq!(act(app, action), Some(HostCommand::Node(3, NodeRequest::Mine { blocks: 1 })));
         }
         Action::Publish => {
             app.ui.node = 3;
             act(app, action);
-            assert_eq!(press(app, "hi all\n"), Some(HostCommand::Rumor { node: 3, text: "hi all".to_owned() }));
+            assert_eq!(press(app, "hi all\n"), Some(HostCommand::Node(3, NodeRequest::Rumor { text: "hi all".to_owned() })));
         }
         Action::Connect => {
             app.ui.node = 3;
@@ -415,7 +415,10 @@ fn check_run_key(app: &mut App, action: Action) {
                 act(app, Action::DeleteInputCharacter);
             }
             assert!(page(app).contains("10.0.0.1:80"));
-            assert_eq!(act(app, Action::Confirm), Some(HostCommand::Connect { node: 3, address: "10.0.0.1:80".into() }));
+            assert_eq!(
+                act(app, Action::Confirm),
+                Some(HostCommand::Node(3, NodeRequest::Connect { address: "10.0.0.1:80".into() }))
+            );
         }
         Action::Forget => {
             let mut snapshot = Snapshot::clone(&app.ui.snapshot);
@@ -435,11 +438,11 @@ fn check_run_key(app: &mut App, action: Action) {
             show(app, snapshot);
             act(app, Action::Show(ViewId::Peers));
             assert_eq!(act(app, action), None, "it opens a pop-up");
-            assert_eq!(act(app, Action::Confirm), Some(HostCommand::Forget { node: 0, address }));
+            assert_eq!(act(app, Action::Confirm), Some(HostCommand::Node(0, NodeRequest::Forget { address })));
         }
         Action::Disconnect => {
             act(app, Action::Show(ViewId::Peers));
-            assert!(matches!(act(app, action), Some(HostCommand::Disconnect { node: 0, id, .. }) if id.len() == 64));
+            assert!(matches!(act(app, action), Some(HostCommand::Node(0, NodeRequest::Disconnect { id, .. })) if id.len() == 64));
         }
         Action::Ban => {
             act(app, Action::Show(ViewId::Peers));
@@ -448,13 +451,15 @@ fn check_run_key(app: &mut App, action: Action) {
             act(app, Action::Decrease);
             act(app, Action::Confirm).map_or_else(
                 || panic!("no command"),
-                |command| assert!(matches!(command, HostCommand::Ban { node: 0, duration: Some(_), .. }), "{command:?}"),
+                |command| {
+                    assert!(matches!(command, HostCommand::Node(0, NodeRequest::Ban { duration: Some(_), .. })), "{command:?}")
+                },
             );
         }
         Action::Unban => {
             app.ui.node = 3;
             act(app, Action::Show(ViewId::Peers));
-            assert!(matches!(act(app, action), Some(HostCommand::Unban { node: 3, .. })), "it has only one");
+            assert!(matches!(act(app, action), Some(HostCommand::Node(3, NodeRequest::Unban { .. }))), "it has only one");
             let mut snapshot = Snapshot::clone(&app.ui.snapshot);
             let bans = &mut snapshot.nodes[3].bans;
             bans.push(rumormill_scenario::state::model::Ban { id: "ab".repeat(32), ..bans[0].clone() });
@@ -463,7 +468,7 @@ fn check_run_key(app: &mut App, action: Action) {
             assert_eq!(act(app, action), None);
             assert!(page(app).contains("select a ban first"));
             act(app, Action::Last);
-            assert!(matches!(act(app, action), Some(HostCommand::Unban { node: 3, id, .. }) if id.len() == 64));
+            assert!(matches!(act(app, action), Some(HostCommand::Node(3, NodeRequest::Unban { id, .. })) if id.len() == 64));
             press(app, "kk");
             assert_eq!(act(app, action), None, "a peer is selected again");
         }
@@ -471,7 +476,7 @@ fn check_run_key(app: &mut App, action: Action) {
             let mut snapshot = snapshots::single_node(snapshots::TICK);
             snapshot.controls.traffic = true;
             show(app, snapshot);
-            assert_eq!(act(app, action), Some(HostCommand::ToggleTraffic));
+            assert_eq!(act(app, action), Some(HostCommand::Run(RunRequest::ToggleTraffic)));
         }
         Action::Pay => {
             act(app, Action::Show(ViewId::Payments));
@@ -485,10 +490,10 @@ fn check_run_key(app: &mut App, action: Action) {
             let title = if action == Action::Bump { "Bump the cancellation 33333333" } else { "Cancel 11111111 of 12.50" };
             assert!(page(app).contains(title), "{}", page(app));
         }
-        Action::Pause => assert_eq!(act(app, action), Some(HostCommand::TogglePause)),
-        Action::Step => assert_eq!(act(app, action), Some(HostCommand::Step)),
-        Action::Faster => assert_eq!(act(app, action), Some(HostCommand::Speed(200))),
-        Action::Slower => assert_eq!(act(app, action), Some(HostCommand::Speed(50))),
+        Action::Pause => assert_eq!(act(app, action), Some(HostCommand::Playback(PlaybackRequest::TogglePause))),
+        Action::Step => assert_eq!(act(app, action), Some(HostCommand::Playback(PlaybackRequest::Step))),
+        Action::Faster => assert_eq!(act(app, action), Some(HostCommand::Playback(PlaybackRequest::Speed(200)))),
+        Action::Slower => assert_eq!(act(app, action), Some(HostCommand::Playback(PlaybackRequest::Speed(50)))),
         Action::SeekBack | Action::SeekForward | Action::PreviousMark | Action::NextMark => {
             show(app, replay());
             let wanted = match action {
@@ -504,7 +509,7 @@ fn check_run_key(app: &mut App, action: Action) {
             let mut snapshot = Snapshot { kind: RunKind::Watch, controls, ..Snapshot::clone(&app.ui.snapshot) };
             snapshot.nodes[0].state = NodeState::Down;
             show(app, snapshot);
-            assert_eq!(act(app, action), Some(HostCommand::Dismiss(0)));
+            assert_eq!(act(app, action), Some(HostCommand::Run(RunRequest::Dismiss(0))));
         }
         Action::NextNetwork => {
             let named = |name: &str| Snapshot {
@@ -593,7 +598,7 @@ fn check_popup_key(app: &mut App, action: Action) {
             assert_eq!(act(app, action), None);
             assert!(!page(app).contains("Latency on"));
         }
-        Action::Confirm => assert!(matches!(act(app, action), Some(HostCommand::Inject(_)))),
+        Action::Confirm => assert!(matches!(act(app, action), Some(HostCommand::Fault(FaultRequest::Inject(_))))),
         Action::PreviousField | Action::NextField => {
             act(app, action);
             press(app, "77");
@@ -630,7 +635,7 @@ fn popup_receives_all_keys() {
     assert_eq!(app.ui.view(), ViewId::Cluster);
     let control_c = Key { code: KeyCode::Char('c'), control: true };
     assert_eq!(app.command_for(&Input::Key(control_c).into()), None);
-    assert_eq!(app.command_for(&Input::Key(control_c).into()), Some(HostCommand::Quit));
+    assert_eq!(app.command_for(&Input::Key(control_c).into()), Some(HostCommand::Playback(PlaybackRequest::Quit)));
 }
 
 #[test]

@@ -10,7 +10,7 @@ const SCREENS: [(u16, u16); 4] = [(200, 55), (130, 40), (100, 30), (80, 24)];
 /// The areas of the panels of all views, on screens of all sizes.
 fn panels(app: &mut App) -> Vec<(ViewId, (u16, u16), Vec<Rect>)> {
     let mut panels = Vec::new();
-    let views: Vec<_> = ViewId::ALL.iter().copied().filter(|view| view.applies_to(&app.ui.snapshot)).collect();
+    let views: Vec<_> = ViewId::ALL.iter().copied().filter(|view| view.applies_to(&app.ui)).collect();
     for (view, screen) in views.into_iter().flat_map(|view| SCREENS.map(|screen| (view, screen))) {
         open_with_all_nodes(app, view);
         drawn(app, screen.0, screen.1);

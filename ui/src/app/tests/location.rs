@@ -40,7 +40,7 @@ fn marks_outlast_a_cancelled_dialog_another_action_and_a_look_elsewhere() {
 
 #[test]
 fn marks_do_not_apply_on_a_screen_that_does_not_show_them() {
-    let Some(HostCommand::Inject(fault)) = press(&mut after("vj\n"), "p\n") else { panic!("no fault") };
+    let Some(HostCommand::Fault(FaultRequest::Inject(fault))) = press(&mut after("vj\n"), "p\n") else { panic!("no fault") };
     assert_eq!(fault.kind, Fault::separate([1]));
 }
 
@@ -127,5 +127,5 @@ fn going_back_restores_an_enlarged_panel() {
 #[test]
 fn going_back_to_a_link_listens_again() {
     let command = press_code(&mut after("3\n8"), KeyCode::Esc);
-    assert!(matches!(command, Some(HostCommand::Listen(Some(_)))), "{command:?}");
+    assert!(matches!(command, Some(HostCommand::Playback(PlaybackRequest::Listen(Some(_))))), "{command:?}");
 }

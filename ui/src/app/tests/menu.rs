@@ -3,7 +3,7 @@
 use super::*;
 use rumormill_scenario::preset::Fault;
 use rumormill_scenario::state::model::{
-    FaultKind, FaultLine, HostCommand, HostReport, Link, LinkConditions, LinkEnd, Misconduct, NodeState, RunKind,
+    FaultKind, FaultLine, Host, HostCommand, HostReport, Link, LinkConditions, LinkEnd, Misconduct, NodeState, RunKind,
 };
 use std::sync::LazyLock;
 use std::time::Duration;
@@ -96,7 +96,7 @@ fn menu_is_drawn_at_every_size() {
 
 #[test]
 fn entry_does_what_its_key_does_with_enter_the_key_or_a_click() {
-    let mine = Some(HostCommand::Mine { node: 1, blocks: 1 });
+    let mine = Some(HostCommand::Node(1, NodeRequest::Mine { blocks: 1 }));
     assert_eq!(keys(&mut app_of(ring()), "jfj\n"), mine);
     assert_eq!(keys(&mut app_of(ring()), "jfN"), mine);
 
@@ -127,7 +127,7 @@ fn menu_of_a_paused_node_opens_on_resume() {
     let mut app = app_of(run);
 
     assert!(!offered(&app).contains(&Action::Spam));
-    assert_eq!(keys(&mut app, "f\n"), Some(HostCommand::Resume(0)));
+    assert_eq!(keys(&mut app, "f\n"), Some(HostCommand::undo(UndoTarget::Pause(0))));
 }
 
 #[test]
@@ -145,7 +145,8 @@ fn menu_offers_no_fault_on_a_link_that_is_gone() {
 #[test]
 fn menu_offers_no_hashes_on_a_chain_without_proof_of_work() {
     let mut run = ring();
-    Arc::make_mut(&mut run.host).update(HostReport::NoProofOfWork);
+    let host = Host { has_proof_of_work: false, ..run.host.identity(&run) };
+    Arc::make_mut(&mut run.host).update(HostReport::Identity(host));
     let remaining = offered(&app_of(run));
 
     let mut gone = offered(&app_of(ring()));
@@ -181,7 +182,13 @@ fn misbehavior_asks_for_its_length_and_the_same_entry_ends_it() {
     let mut app = app_of(ring());
     keys(&mut app, "f");
     click(&mut app, "Spam its peers");
-    let spam = |seconds| Some(HostCommand::Misbehave { node: 0, how: Misconduct::Spam, duration: Duration::from_secs(seconds) });
+    let spam = |seconds| {
+        Some(HostCommand::Fault(FaultRequest::Misbehave {
+            node: 0,
+            how: Misconduct::Spam,
+            duration: Duration::from_secs(seconds),
+        }))
+    };
     assert_eq!(keys(&mut app, &format!("{}\n", "+".repeat(20))), spam(3_600));
     assert_eq!(keys(&mut app, ":misbehave spam\n"), spam(30));
     assert_eq!(keys(&mut app, ":misbehave 5s spam n0\n"), spam(5));
@@ -191,15 +198,15 @@ fn misbehavior_asks_for_its_length_and_the_same_entry_ends_it() {
     edit(&mut spamming).faults.push(FaultLine { number: 1, nodes: vec![0], ..FaultLine::default() });
     show(&mut app, spamming);
     keys(&mut app, "f");
-    assert_eq!(click(&mut app, "Stop spamming"), Some(HostCommand::Behave(0)));
+    assert_eq!(click(&mut app, "Stop spamming"), Some(HostCommand::undo(UndoTarget::Misbehavior(0))));
 }
 
 #[test]
 fn commands_name_their_words_and_their_other_names() {
     let mut app = app_of(ring());
-    assert_eq!(keys(&mut app, ":mining all off\n"), Some(HostCommand::Mining { node: None, is_on: false, rate: None }));
-    assert_eq!(keys(&mut app, ":mining on n2\n"), Some(HostCommand::Mining { node: Some(2), is_on: true, rate: None }));
-    assert_eq!(keys(&mut app, ":save demo\n"), Some(HostCommand::SavePreset(Some("demo".to_owned()))));
+    assert_eq!(keys(&mut app, ":mining all off\n"), Some(HostCommand::Run(RunRequest::AllMining { is_on: false })));
+    assert_eq!(keys(&mut app, ":mining on n2\n"), Some(HostCommand::Node(2, NodeRequest::Mining { is_on: true })));
+    assert_eq!(keys(&mut app, ":save demo\n"), Some(HostCommand::Run(RunRequest::SavePreset(Some("demo".to_owned())))));
 
     for (typed, answer) in [
         ("misbehave n3 lie", "lie is unknown; misbehave needs one of spam, invalid-blocks, forged-payments"),
@@ -217,7 +224,10 @@ fn double_spend_offers_enough_hash_power() {
     let mut app = app_of(ring());
     keys(&mut app, "!");
     assert!(text(&drawn(&mut app, 80, 24)).contains("More power helps, but even 30% often beats a wait of 1 block"));
-    assert!(matches!(keys(&mut app, "\n"), Some(HostCommand::DoubleSpend { attacker: 0, share: Some(750_000), .. })));
+    assert!(matches!(
+        keys(&mut app, "\n"),
+        Some(HostCommand::Fault(FaultRequest::DoubleSpend { attacker: 0, share: Some(750_000), .. }))
+    ));
 }
 
 #[test]
@@ -256,10 +266,10 @@ fn cluster_has_no_empty_address_book() {
 
 #[test]
 fn each_action_without_a_key_sends_its_command() {
-    let misbehave = |how| HostCommand::Misbehave { node: 0, how, duration: Duration::from_secs(30) };
+    let misbehave = |how| HostCommand::Fault(FaultRequest::Misbehave { node: 0, how, duration: Duration::from_secs(30) });
     let commands = [
-        ("mining", HostCommand::Mining { node: Some(0), is_on: false, rate: None }),
-        ("all-mining", HostCommand::Mining { node: None, is_on: false, rate: None }),
+        ("mining", HostCommand::Node(0, NodeRequest::Mining { is_on: false })),
+        ("all-mining", HostCommand::Run(RunRequest::AllMining { is_on: false })),
         ("spam", misbehave(Misconduct::Spam)),
         ("invalid-blocks", misbehave(Misconduct::InvalidBlocks)),
         ("forged-payments", misbehave(Misconduct::ForgedPayments)),

@@ -7,7 +7,10 @@ use crate::style::theme::ThemeName;
 use host::{Sample, act, app_with, edit, played, press, press_code, show};
 use ratatui::buffer::Buffer;
 use ratatui::style::{Color, Modifier};
-use rumormill_scenario::state::model::{Abilities, BlockRange, ExternalPeer, Standing, Sync, SyncPhase};
+use rumormill_scenario::state::model::{
+    Abilities, BlockRange, ExternalPeer, FaultRequest, NodeRequest, PlaybackRequest, RunRequest, Standing, Sync, SyncPhase,
+    UndoTarget,
+};
 use rumormill_scenario::testing::snapshots;
 use std::fmt::Write as _;
 

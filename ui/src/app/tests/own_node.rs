@@ -2,16 +2,16 @@
 
 use super::dozen::{node_with_peers, screen, showing};
 use super::*;
-use rumormill_node::proto::{DialError, DisconnectReason, Event};
+use rumormill_node::proto::{BanReason, DialError, DisconnectReason, Event};
 use rumormill_node::wire::GoodbyeReason;
-use rumormill_scenario::state::model::{Direction, Directions, HostReport};
+use rumormill_scenario::state::model::{Direction, Directions, Host, HostReport};
 use rumormill_scenario::testing::run::{Run, id};
 
 const SMALL: (u16, u16) = (80, 24);
 
 fn own_node(peers: u32) -> Run {
     let mut run = node_with_peers(peers);
-    run.run_state.base.controls = Abilities { faults: true, peers: true, traffic: true, ..Abilities::default() };
+    run.run_state.report(HostReport::Identity(Host::single_node()));
     run
 }
 
@@ -92,13 +92,44 @@ fn menu_has_the_faults_and_the_help_leaves_them_out() {
     assert_shows(&mut app, &["Spread a rumor", "Go offline", "Slow your links", "Spam your peers", "Forge payments"]);
     assert_lacks(&mut app, "Kill");
 
-    run.run_state.report(HostReport::NoMisbehavior);
+    run.run_state.report(HostReport::Identity(Host { is_public: true, ..Host::single_node() }));
     show(&mut app, run.run_snapshot(2_000));
     assert_lacks(&mut app, "Misbehave");
 
     press(&mut app, "f?");
     assert_shows(&mut app, &["menu of actions"]);
     assert_lacks(&mut app, "offline");
+}
+
+#[test]
+fn first_view_offers_to_lift_the_ban_that_it_has_set() {
+    let mut run = own_node(1);
+    let mut app = showing(run.run_snapshot(1_000));
+    press(&mut app, "f");
+    assert_shows(&mut app, &["Ban the peer"]);
+    assert_lacks(&mut app, "Lift a ban");
+
+    run.event(1_500, 0, Event::Banned { peer: id(1), reason: BanReason::UserRequest, time: Duration::from_secs(60) });
+    run.close(1_500, 0, 1, 1, DisconnectReason::Banned(BanReason::UserRequest));
+    show(&mut app, run.run_snapshot(2_000));
+    assert_shows(&mut app, &["Lift a ban"]);
+    assert_lacks(&mut app, "Ban the peer");
+
+    let unban = NodeRequest::Unban { id: id(1).to_string(), name: ":8001".to_owned() };
+    assert_eq!(press(&mut app, "n"), Some(HostCommand::Node(0, unban)));
+}
+
+/// Neither a seed nor a ranking makes another kind of host of one that has said what it is.
+#[test]
+fn dashboard_believes_its_host() {
+    let mut run = own_node(1).run_snapshot(1_000);
+    edit(&mut run).seed = Some(1);
+    edit(&mut run).ranking = Some(Vec::new());
+
+    let mut app = showing(run);
+    press(&mut app, "f");
+    assert_shows(&mut app, &["your node", "Go offline", "Start mining"]);
+    assert_lacks(&mut app, "Kill");
 }
 
 #[test]

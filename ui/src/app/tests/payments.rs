@@ -73,7 +73,7 @@ fn own_coins_stay_on_top_once_they_are_confirmed() {
 
 #[test]
 fn name_of_a_peer_is_paid_after_its_account_is_confirmed() {
-    let paid = HostCommand::Pay { node: 0, to: "ab".repeat(32), name: "alice".to_owned(), amount: 1_250, fee: 5 };
+    let paid = HostCommand::Node(0, NodeRequest::Pay { to: "ab".repeat(32), name: "alice".to_owned(), amount: 1_250, fee: 5 });
     let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, node_with_alice());
     press(&mut app, ":pay al");
     press_code(&mut app, KeyCode::Tab);
@@ -113,7 +113,7 @@ fn peer_whose_id_begins_like_a_port_does_not_get_its_payments() {
     press(&mut app, "$8080");
     press_code(&mut app, KeyCode::Tab);
     assert_eq!(press(&mut app, "5\n"), None);
-    assert!(matches!(press(&mut app, "\n"), Some(HostCommand::Pay { to, .. }) if to == "12".repeat(32)));
+    assert!(matches!(press(&mut app, "\n"), Some(HostCommand::Node(_, NodeRequest::Pay { to, .. })) if to == "12".repeat(32)));
 }
 
 #[test]
@@ -124,11 +124,11 @@ fn port_of_a_peer_on_the_command_line_is_no_amount() {
     snapshot.nodes[0].balance = 1_000_000;
     let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, snapshot);
     assert_eq!(press(&mut app, ":pay 8080 5 0.05\n"), None);
-    let paid = HostCommand::Pay { node: 0, to: "12".repeat(32), name: "8080".to_owned(), amount: 500, fee: 5 };
+    let paid = HostCommand::Node(0, NodeRequest::Pay { to: "12".repeat(32), name: "8080".to_owned(), amount: 500, fee: 5 });
     assert_eq!(press(&mut app, "\n"), Some(paid));
     for receiver in ["abababab", "12121212"] {
         let paid = press(&mut app, &format!(":pay {receiver} 8080\n"));
-        assert!(matches!(paid, Some(HostCommand::Pay { amount: 808_000, .. })), "{receiver}");
+        assert!(matches!(paid, Some(HostCommand::Node(_, NodeRequest::Pay { amount: 808_000, .. }))), "{receiver}");
     }
 }
 
@@ -155,7 +155,7 @@ fn node_whose_id_begins_like_a_port_does_not_get_its_payments() {
     snapshot.nodes[0].peers[0].name = ":8080".to_owned();
     let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, snapshot);
     assert_eq!(press(&mut app, ":pay 8080 5\n"), None);
-    assert!(matches!(press(&mut app, "\n"), Some(HostCommand::Pay { to, .. }) if to == "ab".repeat(32)));
+    assert!(matches!(press(&mut app, "\n"), Some(HostCommand::Node(_, NodeRequest::Pay { to, .. })) if to == "ab".repeat(32)));
 }
 
 #[test]
@@ -166,7 +166,7 @@ fn form_stays_open_until_it_is_right() {
     assert_eq!(press(&mut app, "2x\n"), None);
     assert!(text(&drawn(&mut app, 80, 24)).contains("the amount is a number of coins"));
     press_code(&mut app, KeyCode::Backspace);
-    assert!(matches!(press(&mut app, "\n"), Some(HostCommand::Pay { amount: 200, fee: 1, .. })));
+    assert!(matches!(press(&mut app, "\n"), Some(HostCommand::Node(_, NodeRequest::Pay { amount: 200, fee: 1, .. }))));
 }
 
 #[test]
@@ -236,7 +236,7 @@ fn any_version_is_bumped_and_cancelled_with_a_fee_above_all() {
     let snapshot = node_with_versions();
     let first = snapshot.payments[4].transfer;
     let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, snapshot);
-    let replace = |transfer| Some(HostCommand::Replace { node: 0, transfer });
+    let replace = |transfer| Some(HostCommand::Node(0, NodeRequest::Replace { transfer }));
     press(&mut app, "9jjb");
     assert!(text(&drawn(&mut app, 80, 24)).contains("A bump withdraws the cancellation"));
     assert_eq!(press(&mut app, "\n"), replace(Transfer { fee: 25, ..first }));
@@ -270,7 +270,7 @@ fn high_fee_and_old_balance_are_confirmed() {
     assert_eq!(press(&mut app, ":pay abababab 0.01 90\n"), None);
     let page = text(&drawn(&mut app, 80, 24));
     assert!(page.contains("The fee of 90.00 is above the amount") && page.contains("its balances and nonces are old"), "{page}");
-    assert!(matches!(press(&mut app, "\n"), Some(HostCommand::Pay { amount: 1, fee: 9_000, .. })));
+    assert!(matches!(press(&mut app, "\n"), Some(HostCommand::Node(_, NodeRequest::Pay { amount: 1, fee: 9_000, .. }))));
 }
 
 #[test]

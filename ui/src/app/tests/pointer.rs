@@ -30,7 +30,7 @@ fn hints_do_what_their_keys_do() {
     assert!(app.ui.location.shows(Overlay::Help));
     click(&mut app, "6 Chain");
     assert!(!app.ui.location.shows(Overlay::Help) && app.ui.view() == ViewId::Chain);
-    assert_eq!(click(&mut app, "q quit"), Some(HostCommand::Quit));
+    assert_eq!(click(&mut app, "q quit"), Some(HostCommand::Playback(PlaybackRequest::Quit)));
 }
 
 #[test]

@@ -23,7 +23,7 @@ fn hear(run: &mut Run, millis: u64, origin: u32, text: &str) {
 }
 
 fn rumor(node: u32, text: &str) -> Option<HostCommand> {
-    Some(HostCommand::Rumor { node, text: text.to_owned() })
+    Some(HostCommand::Node(node, NodeRequest::Rumor { text: text.to_owned() }))
 }
 
 #[test]
@@ -98,8 +98,8 @@ fn rumor_neither_controls_the_terminal_nor_speaks_for_the_user() {
 #[test]
 fn command_takes_a_sender_only_from_its_first_word() {
     let mut cluster = app();
-    assert_eq!(press(&mut cluster, ":publish\n"), Some(HostCommand::Publish(0)));
-    assert_eq!(press(&mut cluster, ":publish n3\n"), Some(HostCommand::Publish(3)));
+    assert_eq!(press(&mut cluster, ":publish\n"), Some(HostCommand::Node(0, NodeRequest::Publish)));
+    assert_eq!(press(&mut cluster, ":publish n3\n"), Some(HostCommand::Node(3, NodeRequest::Publish)));
     assert_eq!(press(&mut cluster, ":publish n3 is n2 down?\n"), rumor(3, "is n2 down?"));
     assert_eq!(press(&mut cluster, ":publish is n2 down?\n"), rumor(0, "is n2 down?"));
     assert_eq!(press(&mut cluster, ":publish n99\n"), None);

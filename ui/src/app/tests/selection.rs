@@ -33,7 +33,7 @@ fn problem_node(app: &App, position: usize) -> u32 {
 }
 
 fn disconnect(node: u32, peer: &rumormill_scenario::state::model::Peer) -> Option<HostCommand> {
-    Some(HostCommand::Disconnect { node, id: peer.id.clone(), name: peer.name.clone() })
+    Some(HostCommand::Node(node, NodeRequest::Disconnect { id: peer.id.clone(), name: peer.name.clone() }))
 }
 
 #[test]
@@ -68,7 +68,7 @@ fn fault_is_undone_only_if_it_is_highlighted() {
     assert_eq!(act(&mut app, Action::UndoSelected), None);
     assert!(app.notices.message.is_some());
     assert!(highlighted(&mut app).iter().any(|row| row.contains("loss 20%")));
-    assert_eq!(act(&mut app, Action::UndoSelected), Some(HostCommand::Undo(Some(1))));
+    assert_eq!(act(&mut app, Action::UndoSelected), Some(HostCommand::undo(UndoTarget::Fault(Some(1)))));
 }
 
 #[test]
@@ -83,7 +83,7 @@ fn next_fault_is_selected_when_the_selected_one_ends() {
     act(&mut app, Action::Down);
     update(&mut app, |snapshot| snapshot.faults.retain(|fault| fault.number != 3));
     assert!(highlighted(&mut app).iter().any(|row| row.contains("cut 4")));
-    assert_eq!(act(&mut app, Action::UndoSelected), Some(HostCommand::Undo(Some(4))));
+    assert_eq!(act(&mut app, Action::UndoSelected), Some(HostCommand::undo(UndoTarget::Fault(Some(4)))));
 }
 
 #[test]

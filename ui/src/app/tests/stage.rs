@@ -47,7 +47,7 @@ pub(super) fn check_slide_key(action: Action) {
 
     let command = act(&mut app, action);
     match action {
-        Action::NextStep => assert_eq!(command, Some(HostCommand::Slide(3))),
+        Action::NextStep => assert_eq!(command, Some(HostCommand::Playback(PlaybackRequest::Slide(3)))),
         Action::PreviousStep => assert_eq!((command, app.shown().slide), (None, 1)),
         _ => assert!(app.is_autoplaying() && page(&mut app).lines().next().unwrap().contains("autoplay")),
     }

@@ -134,7 +134,7 @@ fn ctrl_c_leaves_a_field_as_esc_does_and_then_quits() {
         assert_eq!(send(&mut interrupted, "q\x03"), []);
         send(&mut escaped, "q\x1b");
         assert_eq!(page(&mut interrupted), page(&mut escaped));
-        assert_eq!(send(&mut interrupted, "\x03"), [HostCommand::Quit]);
+        assert_eq!(send(&mut interrupted, "\x03"), [HostCommand::Playback(PlaybackRequest::Quit)]);
     }
 }
 
@@ -144,7 +144,7 @@ fn two_ctrl_cs_quit_from_a_command_over_a_text_on_the_stage() {
     press(&mut app, ":");
     show(&mut app, HASHING.clone());
     assert_eq!(app.command_for(&Input::Key(CONTROL_C).into()), None);
-    assert_eq!(app.command_for(&Input::Key(CONTROL_C).into()), Some(HostCommand::Quit));
+    assert_eq!(app.command_for(&Input::Key(CONTROL_C).into()), Some(HostCommand::Playback(PlaybackRequest::Quit)));
 }
 
 #[test]

@@ -75,7 +75,7 @@ fn is_branch_tip(block: &ChainBlock) -> bool {
 
 /// The rows of the panel on a page. They leave room for the cards of a fork, so that one does not move the other panels.
 pub(crate) fn height(ctx: &RenderContext<'_>, page: Rect) -> u16 {
-    let (size, is_single) = (Size::of(ctx.buf.area), ctx.snapshot.is_single());
+    let (size, is_single) = (Size::of(ctx.buf.area), ctx.ui.is_single());
     let rows = match ctx.buf.area.height {
         _ if page.height < 11 || ctx.snapshot.is_chainless => return 0,
         ..30 => 2,
@@ -200,7 +200,7 @@ fn note(ctx: &RenderContext<'_>, rows: u16, columns: u16) -> String {
         adjustment,
         (secret > 0).then(|| format!("{mark}: {at_least}{}", format::plural(secret, "secret block", "secret blocks"))),
         ctx.ui.selected_node().and_then(|node| Some((node, node.final_height?))).map(|(node, height)| {
-            let whose = if snapshot.is_single() { String::new() } else { format!(" for {}", node.name) };
+            let whose = if ctx.ui.is_single() { String::new() } else { format!(" for {}", node.name) };
             format!("{} final{whose} up to {height}", final_mark(ctx))
         }),
         heaviest.filter(|_| ctx.ui.summary.has_fork),

@@ -95,7 +95,7 @@ impl ConversationDiagram {
         let sequence = self.update(ctx.snapshot, link);
         let error = self.built.as_ref().and_then(|built| built.conversation.error.clone());
         let title = match sequence.as_ref().and_then(|sequence| sequence.ends.as_ref()) {
-            Some([node, peer]) if !ctx.snapshot.is_single() => format!("Messages between {node} and {peer}"),
+            Some([node, peer]) if !ctx.ui.is_single() => format!("Messages between {node} and {peer}"),
             _ => format!("Messages with {}", link.name),
         };
 

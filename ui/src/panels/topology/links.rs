@@ -8,7 +8,7 @@ use crate::widgets::dots::Dots;
 use ratatui::layout::Rect;
 use ratatui::style::Style;
 use rumormill_scenario::state::diagnosis::slow_latency;
-use rumormill_scenario::state::model::{Link, LinkEnd, PeerTrouble, Snapshot};
+use rumormill_scenario::state::model::{HostKind, Link, LinkEnd, PeerTrouble, Snapshot};
 use rumormill_scenario::values::format;
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -260,7 +260,7 @@ fn is_of(link: &Link, node: u32) -> bool {
 
 fn is_wanted(ctx: &RenderContext<'_>, lines: Lines, link: &Link, kind: Kind) -> bool {
     // All members of a class report to the dashboard, n0. That would hide how they are linked.
-    if ctx.snapshot.ranking.is_some() && link.from == 0 {
+    if ctx.ui.host.kind == HostKind::Class && link.from == 0 {
         return kind.is_selected() || link.to == LinkEnd::Node(ctx.ui.node);
     }
     lines != Lines::OfSelected || is_of(link, ctx.ui.node) || kind >= Kind::Troubled

@@ -15,7 +15,7 @@ use super::links::Lines;
 use super::{matrix, siege};
 use crate::state::RenderContext;
 use ratatui::layout::Rect;
-use rumormill_scenario::state::model::{Layout, RunKind, Snapshot};
+use rumormill_scenario::state::model::{HostKind, Layout, RunKind, Snapshot};
 
 /// Nodes that a large panel can have on one ring.
 const MAX_RING: usize = 80;
@@ -125,5 +125,5 @@ fn has_groups(snapshot: &Snapshot) -> bool {
 /// The number of places that a graph needs. Nodes that are added find room between the others, unless they become many.
 pub(super) fn points(ctx: &RenderContext<'_>) -> usize {
     let all = ctx.snapshot.nodes.len() + ctx.snapshot.external_peers.len();
-    if all > ctx.ui.planned + ADDED_NODES || ctx.snapshot.ranking.is_some() { all } else { ctx.ui.planned }
+    if all > ctx.ui.planned + ADDED_NODES || ctx.ui.host.kind == HostKind::Class { all } else { ctx.ui.planned }
 }

@@ -6,7 +6,7 @@ use super::{identifies, misconduct, own_fault};
 use rumormill_scenario::state::describe_status;
 use rumormill_scenario::state::diagnosis::{Assessment, Condition};
 use rumormill_scenario::state::model::{
-    Began, FaultKind, FaultLine, LinkEnd, Misconduct, Node, Relay, RelayKind, Sent, Snapshot, SyncPhase,
+    Began, FaultKind, FaultLine, Host, HostKind, LinkEnd, Misconduct, Node, Relay, RelayKind, Sent, Snapshot, SyncPhase,
 };
 use rumormill_scenario::values::format;
 use std::sync::Arc;
@@ -41,7 +41,7 @@ impl Deed {
     /// `None` if the receipt says all there is.
     pub(super) fn of(began: &Began) -> Option<Self> {
         Some(match *began {
-            Began::Nothing | Began::Recovery => return None,
+            Began::Nothing | Began::Recovery | Began::Ban(_) => return None,
             Began::Fault(number) => Self::Fault { number, line: None, ended_at: None },
             Began::Misconduct { fault, node, how } => Self::Misconduct { fault, node, how, ended_at: None },
             Began::DoubleSpend { fault, attacker, attempt, since } => {
@@ -56,10 +56,18 @@ impl Deed {
     }
 
     /// `None` while the receipt, the problems or the list of faults tell it. `yours` is what the user has sent.
-    pub(super) fn progress(&mut self, snapshot: &Snapshot, assessment: &Assessment, yours: &[Arc<Relay>]) -> Option<Progress> {
+    pub(super) fn progress(
+        &mut self,
+        snapshot: &Snapshot,
+        host: Host,
+        assessment: &Assessment,
+        yours: &[Arc<Relay>],
+    ) -> Option<Progress> {
         match self {
-            Self::Sent(sent) => Some(of_sent(snapshot, yours.iter().rfind(|relay| identifies(*sent, relay))?)),
-            Self::Misconduct { fault, ended_at, .. } | Self::Fault { number: fault, ended_at, .. } if snapshot.is_own_node() => {
+            Self::Sent(sent) => Some(of_sent(snapshot, host, yours.iter().rfind(|relay| identifies(*sent, relay))?)),
+            Self::Misconduct { fault, ended_at, .. } | Self::Fault { number: fault, ended_at, .. }
+                if host.kind == HostKind::Node =>
+            {
                 let node = snapshot.nodes.first()?;
                 if let Some(fault) = listed(snapshot, *fault) {
                     return Some(own_fault::during(node, fault));
@@ -89,7 +97,7 @@ impl Deed {
                 let text = format!("{} and {} are connected", snapshot.node_name(*from), snapshot.node_name(*to));
                 is_connected(snapshot.node(*from)?, *to).then(|| Progress::outcome(Tone::Good, text))
             }
-            Self::Mining(rates) => of_speed(snapshot, rates),
+            Self::Mining(rates) => of_speed(snapshot, host, rates),
             Self::Fault { number, line, ended_at } => {
                 if let Some(active) = listed(snapshot, *number) {
                     *line = Some(active.clone());
@@ -148,7 +156,7 @@ fn speed(node: &Node) -> u64 {
 }
 
 /// `Your message has reached 8 of 8 nodes in 4 hops, 204 ms`
-fn of_sent(snapshot: &Snapshot, relay: &Relay) -> Progress {
+fn of_sent(snapshot: &Snapshot, host: Host, relay: &Relay) -> Progress {
     let (seen, running) = relay.seen;
     let mut is_outcome = seen >= running || snapshot.clock.elapsed >= relay.at + SETTLING;
     let mut text = match relay.kind {
@@ -157,7 +165,7 @@ fn of_sent(snapshot: &Snapshot, relay: &Relay) -> Progress {
         _ => "Your message".to_owned(),
     };
 
-    if snapshot.is_single() {
+    if host.is_single(snapshot.nodes.len()) {
         let peers = relay.sent_to.len() as u64 + relay.unlisted_receivers;
         text.push_str(&format!(" has gone out to {}", format::plural(peers, "peer", "peers")));
     } else {
@@ -227,7 +235,7 @@ fn of_return(snapshot: &Snapshot, assessment: &Assessment, node: &Node, event: &
 }
 
 /// `None` unless the nodes report these rates.
-fn of_speed(snapshot: &Snapshot, rates: &[(u32, u64)]) -> Option<Progress> {
+fn of_speed(snapshot: &Snapshot, host: Host, rates: &[(u32, u64)]) -> Option<Progress> {
     if rates.iter().any(|(node, rate)| running(snapshot, *node).is_some_and(|node| speed(node) != *rate)) {
         return None;
     }
@@ -247,7 +255,7 @@ fn of_speed(snapshot: &Snapshot, rates: &[(u32, u64)]) -> Option<Progress> {
     let (text, tag) = match speed(node) {
         0 => (format!("{name} isn't mining"), "not mining".to_owned()),
         // Only a cluster knows all miners.
-        _ if snapshot.seed.is_none() => (format!("{name} is mining"), "mining".to_owned()),
+        _ if host.kind != HostKind::Cluster => (format!("{name} is mining"), "mining".to_owned()),
         own => {
             let share = format!("{:.0}%", own as f64 * 100.0 / all as f64);
             (format!("{name} has {share} of the hash power"), share)

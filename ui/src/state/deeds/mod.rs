@@ -14,7 +14,7 @@ pub(crate) use progress::{Progress, Tone};
 use deed::Deed;
 use rumormill_node::util::id_prefix;
 use rumormill_scenario::state::diagnosis::Assessment;
-use rumormill_scenario::state::model::{Answer, Began, Relay, RelayKind, Sent, Snapshot};
+use rumormill_scenario::state::model::{Answer, Began, Host, Relay, RelayKind, Sent, Snapshot};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -54,7 +54,7 @@ impl Deeds {
         match answer.as_ref().map(|receipt| &receipt.began) {
             // The outcome of the current deed may be what the user is waiting for.
             Ok(Began::Recovery) => {}
-            Ok(Began::Nothing) | Err(_) => {
+            Ok(Began::Nothing | Began::Ban(_)) | Err(_) => {
                 if let Some(current) = &mut self.current {
                     current.is_superseded = true;
                 }
@@ -69,9 +69,9 @@ impl Deeds {
         }
     }
 
-    pub(super) fn follow(&mut self, snapshot: &Snapshot, assessment: &Assessment) {
+    pub(super) fn follow(&mut self, snapshot: &Snapshot, host: Host, assessment: &Assessment) {
         let before = self.milestone();
-        self.update_progress(snapshot, assessment);
+        self.update_progress(snapshot, host, assessment);
 
         self.age_of_news = match self.milestone() {
             None => None,
@@ -80,7 +80,7 @@ impl Deeds {
         };
     }
 
-    fn update_progress(&mut self, snapshot: &Snapshot, assessment: &Assessment) {
+    fn update_progress(&mut self, snapshot: &Snapshot, host: Host, assessment: &Assessment) {
         self.progress = None;
         if snapshot.clock.elapsed < self.present {
             return;
@@ -89,7 +89,7 @@ impl Deeds {
         self.update_yours(snapshot);
 
         let Some(current) = &mut self.current else { return };
-        self.progress = current.deed.progress(snapshot, assessment, &self.yours);
+        self.progress = current.deed.progress(snapshot, host, assessment, &self.yours);
         if self.progress.as_ref().is_some_and(|progress| progress.is_outcome) {
             current.snapshots_left.get_or_insert(OUTCOME_SNAPSHOTS);
         }

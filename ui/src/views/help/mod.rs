@@ -13,6 +13,7 @@ use crate::widgets::frame::filter_note;
 use crate::widgets::list::Scroll;
 use ratatui::layout::Rect;
 use ratatui::style::Style;
+use rumormill_scenario::state::model::Capability;
 
 struct HelpLine {
     indent: usize,
@@ -109,9 +110,10 @@ fn word_lines(ctx: &RenderContext<'_>, columns: usize, search: &str) -> Vec<Help
 /// The enabled key bindings, grouped by scope.
 fn key_lines(ctx: &RenderContext<'_>, view: ViewId, columns: usize, search: &str) -> Vec<HelpLine> {
     let (theme, set) = (ctx.theme, ctx.glyphs.set);
-    let is_met = |requires: Requires| requires.is_met(ctx.snapshot);
+    let is_met = |requires: Requires| requires.is_met(ctx.ui.key_context());
     let is_enabled = |binding: &&KeyBinding| {
-        is_met(binding.requires) && (!matches!(binding.scope, Scope::PopUp | Scope::Number) || is_met(Requires::Peers))
+        is_met(binding.requires)
+            && (!matches!(binding.scope, Scope::PopUp | Scope::Number) || is_met(Requires::Can(Capability::NodeRequests)))
     };
     let is_found = |binding: &&KeyBinding| {
         [binding.name, binding.help, &binding.key_labels(set)].into_iter().any(|text| contains(text, search))

@@ -30,11 +30,11 @@ enum Line<'a> {
 fn entries(ctx: &RenderContext<'_>, view: ViewId, can_filter: bool) -> Vec<Entry> {
     let mode = ctx.ui.screen_mode();
     let has_its_key = |binding: &KeyBinding| {
-        binding.keys.first().and_then(|key| ctx.keys.lookup(*key, mode, ctx.snapshot)) == Some(binding.action)
+        binding.keys.first().and_then(|key| ctx.keys.lookup(*key, mode, ctx.ui.key_context())) == Some(binding.action)
     };
     let has_menu = ctx.keys.bindings().iter().any(|binding| binding.action == Action::Menu && has_its_key(binding));
     let works = |binding: &&KeyBinding| match binding.action {
-        _ if !binding.is_enabled(mode, ctx.snapshot) || !has_its_key(binding) => false,
+        _ if !binding.is_enabled(mode, ctx.ui.key_context()) || !has_its_key(binding) => false,
         _ if has_menu && binding.menu.is_some() => false,
         Action::Filter => can_filter,
         Action::Columns if view == ViewId::Messages => ctx.ui.shows_diagram(),

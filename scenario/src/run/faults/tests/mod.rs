@@ -1,10 +1,12 @@
 use super::*;
+use crate::limits::MAX_FAULTS;
 use crate::preset::TrafficRate;
 use crate::run::backend::NodeAction;
 use crate::state::model::FaultKind;
 use crate::values::LinkChange;
 use rumormill_node::proto::Command;
 
+mod changes;
 mod own;
 mod random;
 mod undo;

@@ -3,7 +3,9 @@
 use crate::limits::{MAX_FAULTS, MAX_MISCONDUCT};
 use crate::preset::Fault;
 use crate::run::OwnFaults;
-use crate::state::model::{Answer, Direction, HostCommand, Misconduct, Refusal, RunKind};
+use crate::state::model::{
+    Answer, Began, Direction, FaultRequest, Host, Misconduct, NodeRequest, Receipt, Refusal, RunKind, UndoTarget,
+};
 use crate::testing::run::{Run, id};
 use crate::values::LinkChange;
 use rumormill_node::chain::SealKind;
@@ -24,11 +26,11 @@ impl Game {
         run.started(0, 0, 0);
         run.connect_end(100, 0, id(1), 1, Direction::Outbound);
         run.connect_end(100, 0, id(2), 2, Direction::Outbound);
-        Self { run, faults: OwnFaults::new(seal) }
+        Self { run, faults: OwnFaults::new(Host { has_proof_of_work: seal == SealKind::Work, ..Host::single_node() }, "ann") }
     }
 
-    fn send(&mut self, millis: u64, command: &HostCommand) -> Answer {
-        self.faults.perform(self.run.snapshot(millis).clock.elapsed, command).unwrap()
+    fn send(&mut self, millis: u64, command: &FaultRequest) -> Answer {
+        self.faults.perform(self.run.snapshot(millis).clock.elapsed, command)
     }
 
     fn has_fault_at(&mut self, millis: u64) -> bool {
@@ -37,28 +39,28 @@ impl Game {
     }
 }
 
-fn slow(latency: Duration) -> HostCommand {
-    HostCommand::inject(Fault::link(0, None, LinkChange::latency(latency)), None)
+fn slow(latency: Duration) -> FaultRequest {
+    FaultRequest::inject(Fault::link(0, None, LinkChange::latency(latency)), None)
 }
 
-fn misbehave(how: Misconduct) -> HostCommand {
-    HostCommand::Misbehave { node: 0, how, duration: 60 * SECOND }
+fn misbehave(how: Misconduct) -> FaultRequest {
+    FaultRequest::Misbehave { node: 0, how, duration: 60 * SECOND }
 }
 
 #[test]
 fn undoing_a_fault_leaves_the_others_in_force() {
     let mut game = Game::with_two_peers(SealKind::Work);
-    for command in [slow(SECOND), HostCommand::inject(Fault::separate([0]), None), slow(2 * SECOND)] {
+    for command in [slow(SECOND), FaultRequest::inject(Fault::separate([0]), None), slow(2 * SECOND)] {
         game.send(1_000, &command).unwrap();
     }
     assert_eq!(game.faults.conditions().latency, 2 * SECOND);
 
-    let undo = HostCommand::UndoLatest(game.faults.next_undo().unwrap().id);
+    let undo = FaultRequest::Undo(UndoTarget::Latest(game.faults.next_undo().unwrap().id));
     game.send(2_000, &undo).unwrap();
     game.send(2_000, &undo).unwrap_err();
     assert_eq!(game.faults.conditions().latency, SECOND);
 
-    game.send(3_000, &HostCommand::Undo(Some(1))).unwrap();
+    game.send(3_000, &FaultRequest::Undo(UndoTarget::Fault(Some(1)))).unwrap();
     assert!(game.faults.conditions().is_clear());
     assert!(matches!(game.faults.orders(), [Order::Offline(true), _]));
 }
@@ -93,5 +95,24 @@ fn misbehavior_ends_soon_after_a_ban_that_it_has_caused() {
 fn node_refuses_what_it_cannot_do() {
     let mut game = Game::with_two_peers(SealKind::Space);
     assert_eq!(game.send(1_000, &misbehave(Misconduct::InvalidBlocks)), Err(Refusal::NEEDS_PROOF_OF_WORK));
-    assert_eq!(game.send(1_000, &HostCommand::inject(Fault::Kill(0.into()), None)), Err(Refusal::NEEDS_CLUSTER));
+    assert_eq!(
+        game.send(1_000, &FaultRequest::inject(Fault::Kill(0.into()), None)),
+        Err(Refusal::Unsupported("only in a cluster"))
+    );
+}
+
+#[test]
+fn changes_outlast_the_limits_of_faults() {
+    let mut game = Game::with_two_peers(SealKind::Work);
+    for _ in 0..MAX_FAULTS {
+        game.send(1_000, &slow(SECOND)).unwrap();
+    }
+    game.faults.note_request(SECOND, &Receipt { text: "ann stops mining".to_owned(), began: Began::Mining(vec![(0, 0)]) });
+
+    game.send(2_000, &FaultRequest::Undo(UndoTarget::AllFaults)).unwrap();
+    assert!(game.has_fault_at(2 * MAX_MISCONDUCT.as_millis() as u64));
+    assert_eq!(game.faults.next_undo().unwrap().fault, None);
+
+    game.send(3_000, &FaultRequest::Undo(UndoTarget::Latest(None))).unwrap();
+    assert_eq!(game.faults.requests, [NodeRequest::Mining { is_on: true }]);
 }

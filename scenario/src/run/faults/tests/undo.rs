@@ -2,7 +2,7 @@
 
 use super::*;
 use crate::preset::DoubleSpend;
-use crate::state::model::{HostCommand, Misconduct};
+use crate::state::model::{Answer, FaultRequest, HostCommand, Misconduct, NodeRequest, RunRequest, UndoTarget};
 use rand::rngs::ChaCha8Rng;
 use rand::{RngExt, SeedableRng};
 use rumormill_node::chain::NodeId;
@@ -57,16 +57,33 @@ impl Nodes {
     }
 }
 
+impl FaultScheduler {
+    /// Passes a command on as a cluster does.
+    fn run(&mut self, at: Duration, command: &HostCommand) -> Answer {
+        match *command {
+            HostCommand::Fault(ref request) => self.perform(at, request),
+            HostCommand::Node(node, NodeRequest::Mining { is_on }) => {
+                self.switch_miner(at, node, is_on)?.ok_or("nothing to change".to_owned())?;
+                Ok(Receipt::plain("switched"))
+            }
+            HostCommand::Run(RunRequest::AllMining { is_on }) => self.switch_all_miners(at, is_on),
+            HostCommand::Run(RunRequest::HashRate { node, rate }) => self.set_hash_rate(at, node, rate),
+            HostCommand::Run(RunRequest::ToggleTraffic) => self.toggle_payments(at),
+            _ => panic!("the scheduler has no part in {command:?}"),
+        }
+    }
+}
+
 /// Everything that a command can change.
 fn state(scheduler: &FaultScheduler) -> String {
-    let FaultScheduler { in_force, applied, linked, last_number, manual, history, omitted, actions, orders, .. } = scheduler;
+    let FaultScheduler { in_force, applied, linked, manual, history, omitted, actions, orders, .. } = scheduler;
     let network = (in_force.iter(), applied, linked, scheduler.network(), scheduler.next_due());
-    let records = (last_number, manual.len(), history.len(), omitted, actions, orders);
+    let records = (manual.len(), history.len(), omitted, actions, orders);
     format!("{network:?} {records:?}")
 }
 
 fn attack(attacker: u32, victim: u32, share: Option<u32>) -> HostCommand {
-    HostCommand::DoubleSpend { attacker, attempt: DoubleSpend::against(victim), share }
+    HostCommand::Fault(FaultRequest::DoubleSpend { attacker, attempt: DoubleSpend::against(victim), share })
 }
 
 fn power(node: u32, share: u32) -> HostCommand {
@@ -92,16 +109,19 @@ fn random_command(rng: &mut ChaCha8Rng, scheduler: &FaultScheduler) -> HostComma
         7 => power(node, share),
         8 => attack(node, other, Some(share)),
         9 => attack(node, other, None),
-        10 => HostCommand::Misbehave { node, how: Misconduct::Spam, duration: time },
-        11 => HostCommand::Mining { node: None, is_on: rng.random(), rate: None },
-        12 => HostCommand::Mining { node: Some(node), is_on: rng.random(), rate: duration.map(|_| 77) },
-        13 => HostCommand::ToggleTraffic,
-        14 => HostCommand::Behave(node),
-        15 => HostCommand::Undo(Some(rng.random_range(0..=scheduler.last_number))),
-        16 => HostCommand::ClearFaults,
+        10 => HostCommand::Fault(FaultRequest::Misbehave { node, how: Misconduct::Spam, duration: time }),
+        11 => HostCommand::Run(RunRequest::AllMining { is_on: rng.random() }),
+        12 => match duration {
+            Some(_) => HostCommand::Run(RunRequest::HashRate { node, rate: 77 }),
+            None => HostCommand::Node(node, NodeRequest::Mining { is_on: rng.random() }),
+        },
+        13 => HostCommand::Run(RunRequest::ToggleTraffic),
+        14 => HostCommand::undo(UndoTarget::Misbehavior(node)),
+        15 => HostCommand::undo(UndoTarget::Fault(Some(rng.random_range(0..=scheduler.history.len() as u32)))),
+        16 => HostCommand::undo(UndoTarget::AllFaults),
         // A frozen screen may offer any entry.
-        17 => HostCommand::UndoLatest(scheduler.in_force.iter().nth(other as usize).map(|entry| entry.id)),
-        _ => HostCommand::UndoLatest(None),
+        17 => HostCommand::undo(UndoTarget::Latest(scheduler.in_force.iter().nth(other as usize).map(|entry| entry.id))),
+        _ => HostCommand::undo(UndoTarget::Latest(None)),
     }
 }
 
@@ -121,7 +141,7 @@ fn undoing_everything_restores_the_network_and_a_refusal_changes_nothing() {
         for _ in 0..40 {
             let command = random_command(&mut rng, &scheduler);
             let before = state(&scheduler);
-            if scheduler.perform(now, &command).is_err() {
+            if scheduler.run(now, &command).is_err() {
                 assert_eq!(state(&scheduler), before, "seed {seed}: {command:?}");
                 refusals += 1;
             }
@@ -134,7 +154,7 @@ fn undoing_everything_restores_the_network_and_a_refusal_changes_nothing() {
         }
 
         while let Some(offered) = scheduler.next_undo() {
-            let receipt = scheduler.perform(now, &HostCommand::UndoLatest(offered.id)).unwrap();
+            let receipt = scheduler.run(now, &HostCommand::undo(UndoTarget::Latest(offered.id))).unwrap();
             assert!(receipt.text.contains(&offered.text), "seed {seed}: {receipt:?} after {offered:?}");
         }
         nodes.follow(&mut scheduler);
@@ -150,10 +170,10 @@ fn undo_of_a_fault_that_has_just_expired_leaves_the_one_before() {
     let mut scheduler = started(&line());
     scheduler.inject(S, Fault::Kill(0.into()), None).unwrap();
     scheduler.inject(S, Fault::Kill(1.into()), Some(S)).unwrap();
-    let undo = HostCommand::UndoLatest(scheduler.next_undo_id());
+    let undo = HostCommand::undo(UndoTarget::Latest(scheduler.next_undo_id()));
 
     scheduler.advance(2 * S);
-    assert_eq!(scheduler.perform(2 * S, &undo).unwrap_err().to_string(), "that has ended already, so nothing was undone");
+    assert_eq!(scheduler.run(2 * S, &undo).unwrap_err().to_string(), "that has ended already, so nothing was undone");
     assert!(!scheduler.is_running(0));
 }
 
@@ -162,9 +182,9 @@ fn change_by_the_script_outlasts_the_users_earlier_ones() {
     let rate = entry(5, Fault::HashPower { share: 500_000, node: 0 }, None);
     let link = entry(5, Fault::Connect { from: 2, to: 0 }, None);
     let mut scheduler = started(&Plan { timeline: vec![rate, link], ..line() });
-    scheduler.perform(S, &power(0, 900_000)).unwrap();
+    scheduler.run(S, &power(0, 900_000)).unwrap();
     scheduler.inject(S, Fault::Connect { from: 0, to: 2 }, None).unwrap();
-    scheduler.perform(S, &attack(0, 1, Some(750_000))).unwrap();
+    scheduler.run(S, &attack(0, 1, Some(750_000))).unwrap();
 
     scheduler.advance(500 * S);
     assert_eq!(scheduler.miners.applied_rate(0), 350);
@@ -174,29 +194,36 @@ fn change_by_the_script_outlasts_the_users_earlier_ones() {
 #[test]
 fn later_run_gets_no_borrowed_hash_power() {
     let mut scheduler = started(&line());
-    scheduler.perform(S, &attack(0, 1, Some(750_000))).unwrap();
+    scheduler.run(S, &attack(0, 1, Some(750_000))).unwrap();
 
     assert_eq!(scheduler.miners.applied_rate(0), 1_050);
     assert_eq!(scheduler.network().nodes[0].hash_rate, None);
 }
 
 #[test]
+fn history_has_a_double_spend_once() {
+    let mut scheduler = started(&line());
+    scheduler.run(S, &attack(0, 1, Some(750_000))).unwrap();
+    assert_eq!(scheduler.history().len(), 1);
+}
+
+#[test]
 fn change_beyond_the_last_hundred_stays() {
     let mut scheduler = started(&line());
-    scheduler.perform(S, &power(0, 500_000)).unwrap();
+    scheduler.run(S, &power(0, 500_000)).unwrap();
     for _ in 0..100 {
-        scheduler.perform(S, &power(0, 900_000)).unwrap();
+        scheduler.run(S, &power(0, 900_000)).unwrap();
     }
 
-    while scheduler.perform(S, &HostCommand::UndoLatest(None)).is_ok() {}
+    while scheduler.run(S, &HostCommand::undo(UndoTarget::Latest(None))).is_ok() {}
     assert_eq!(scheduler.miners.applied_rate(0), 350);
 }
 
 #[test]
 fn hash_power_without_other_miners_is_a_share_of_the_planned_one_and_is_saved() {
     let mut scheduler = started(&line());
-    scheduler.perform(S, &HostCommand::Mining { node: None, is_on: false, rate: None }).unwrap();
-    scheduler.perform(2 * S, &power(2, 500_000)).unwrap();
+    scheduler.run(S, &HostCommand::Run(RunRequest::AllMining { is_on: false })).unwrap();
+    scheduler.run(2 * S, &power(2, 500_000)).unwrap();
     assert_eq!(scheduler.miners.applied_rate(2), 225);
 
     let mut again = started(&Plan { timeline: scheduler.manual_faults().to_vec(), ..line() });
@@ -207,7 +234,7 @@ fn hash_power_without_other_miners_is_a_share_of_the_planned_one_and_is_saved() 
 #[test]
 fn hash_power_starts_a_cluster_that_has_no_miners() {
     let mut scheduler = started(&plan());
-    scheduler.perform(S, &power(2, 500_000)).unwrap();
+    scheduler.run(S, &power(2, 500_000)).unwrap();
     assert!(matches!(scheduler.actions[..], [Action::Control(2, NodeAction::Command(Command::Mine(Some(_))))]));
 }
 
@@ -215,13 +242,13 @@ fn hash_power_starts_a_cluster_that_has_no_miners() {
 fn stopped_payments_stay_stopped_after_the_grace_period() {
     let traffic = TrafficRate { transactions_per_second: 5.0, ..TrafficRate::default() };
     let mut scheduler = started(&Plan { traffic, ..line() });
-    scheduler.perform(Duration::ZERO, &HostCommand::ToggleTraffic).unwrap();
+    scheduler.run(Duration::ZERO, &HostCommand::Run(RunRequest::ToggleTraffic)).unwrap();
     scheduler.begin_grace_period();
     scheduler.end_grace_period(S);
     scheduler.advance(10 * S);
     assert_eq!(scheduler.actions, []);
 
-    scheduler.perform(10 * S, &HostCommand::ToggleTraffic).unwrap();
+    scheduler.run(10 * S, &HostCommand::Run(RunRequest::ToggleTraffic)).unwrap();
     scheduler.advance(20 * S);
     assert!((30..70).contains(&scheduler.actions.len()), "{}", scheduler.actions.len());
 }
@@ -229,11 +256,11 @@ fn stopped_payments_stay_stopped_after_the_grace_period() {
 #[test]
 fn pardon_is_repeated_for_a_peer_that_dies_before_granting_it() {
     let mut scheduler = started(&line());
-    scheduler.perform(S, &HostCommand::Misbehave { node: 0, how: Misconduct::Spam, duration: S }).unwrap();
+    scheduler.run(S, &HostCommand::Fault(FaultRequest::Misbehave { node: 0, how: Misconduct::Spam, duration: S })).unwrap();
     let peer = NodeId([7; 32]);
     let reason = ReputationReason::Misbehavior(Misbehavior::Spam);
     let event = Event::Reputation { connection: ConnectionId(1), peer, delta: -500, value: -500, reason };
-    scheduler.observe(&NodeEvent { at: Time::default(), node: 1, event }, &|_| Some(0));
+    scheduler.observe(S, &NodeEvent { at: Time::default(), node: 1, event }, &|_| Some(0));
 
     scheduler.advance(2 * S);
     scheduler.follow_up(2 * S);

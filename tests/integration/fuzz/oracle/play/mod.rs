@@ -240,7 +240,7 @@ fn undo_offered(table: &mut Table<'_>) -> bool {
     is_offered
 }
 
-/// Undoes everything, and then reverses what `u` passes over: nodes that have been added or removed.
+/// Undoes everything, and then reverses what `u` passes over: removed nodes, and an added one that was the last.
 fn undo_all(table: &mut Table<'_>) {
     while undo_offered(table) {}
 

@@ -9,7 +9,7 @@ use rumormill_scenario::state::model::{Answer, HostReport, Misconduct, RunSnapsh
 use rumormill_scenario::state::{RunEvent, RunInfo, RunState};
 use rumormill_scenario::{
     Backend, NodeAction, NodeFactory, Plan, Preset, Readers, RunListener, RunSettings, Scenario, ScenarioRunner,
-    SimulationBackend, Speed, supported_controls,
+    SimulationBackend, Speed,
 };
 use rumormill_ui::{App, Gesture, Input, Key, KeyCode, Options, Switching};
 use std::cell::RefCell;
@@ -55,8 +55,7 @@ pub(crate) fn play(seed: u64, (columns, rows): (u16, u16), game: impl FnOnce(&mu
     let truth = RefCell::new(SimulationBackend::new(&NodeFactory::new(&preset, None)));
     let mut backend = Shared(&truth);
 
-    let mut state = RunState::new(&RunInfo::new(&preset, 8, backend.start_time(), Speed::REAL));
-    state.base.controls = supported_controls(EngineKind::Simulation, false);
+    let state = RunState::new(&RunInfo::new(&preset, 8, backend.start_time(), Speed::REAL));
     let audience = Arc::new(Audience { state: Mutex::new(state), last_answer: Mutex::default() });
     let for_events = Arc::clone(&audience);
 

@@ -22,7 +22,7 @@ use crate::state::pacing::{Approach, Pacing};
 use crate::state::spread::Spread;
 use moments::Moments;
 use requests::Requests;
-use rumormill_scenario::state::model::{ClockMode, HostCommand, RunSnapshot, Snapshot};
+use rumormill_scenario::state::model::{ClockMode, HostCommand, PlaybackRequest, RunSnapshot, Snapshot};
 use slides::{Autoplay, Slides};
 use std::time::Duration;
 
@@ -114,9 +114,9 @@ impl Playback {
             Action::Pause => {
                 // The run then forgets that the next slide was asked for.
                 self.leaving = None;
-                Outcome::Send(HostCommand::TogglePause)
+                Outcome::Send(HostCommand::Playback(PlaybackRequest::TogglePause))
             }
-            Action::Step => Outcome::Send(HostCommand::Step),
+            Action::Step => Outcome::Send(HostCommand::Playback(PlaybackRequest::Step)),
             Action::Faster => send_or(self.requests.change_speed(shown, true), "there is no higher speed"),
             Action::Slower => send_or(self.requests.change_speed(shown, false), "there is no lower speed; P pauses"),
 
@@ -163,7 +163,7 @@ impl Playback {
         if shown.controls.pause {
             let is_second_press = self.leaving.is_some() && shown.clock.mode == ClockMode::Live;
             self.leaving = Some((shown.slide, if is_second_press { Approach::Skipping } else { Approach::Playing }));
-            Outcome::Send(HostCommand::Slide(shown.slide.saturating_add(1)))
+            Outcome::Send(HostCommand::Playback(PlaybackRequest::Slide(shown.slide.saturating_add(1))))
         } else if is_at_answer(shown) {
             Outcome::rejected("this is the last step")
         } else {
@@ -174,7 +174,7 @@ impl Playback {
     fn previous_slide(&mut self, ui: &mut UiState) -> Outcome {
         let position = slides::position(&ui.snapshot);
         if ui.snapshot.recording.is_some() && position > 1 {
-            return Outcome::Send(HostCommand::Slide(position - 1));
+            return Outcome::Send(HostCommand::Playback(PlaybackRequest::Slide(position - 1)));
         }
 
         match self.slides.back() {

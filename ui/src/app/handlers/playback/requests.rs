@@ -1,6 +1,6 @@
 //! The commands for another speed, or another position in a replay.
 
-use rumormill_scenario::state::model::{Clock, HostCommand, Recording, Snapshot};
+use rumormill_scenario::state::model::{Clock, HostCommand, PlaybackRequest, Recording, Snapshot};
 use std::time::Duration;
 
 /// Speeds that `+` and `-` step through, in percent of real time.
@@ -49,7 +49,7 @@ impl Requests {
         let next = if up { SPEEDS.iter().find(|speed| **speed > now) } else { SPEEDS.iter().rev().find(|speed| **speed < now) };
         let next = *next?;
         self.speed.set(next);
-        Some(HostCommand::Speed(next))
+        Some(HostCommand::Playback(PlaybackRequest::Speed(next)))
     }
 
     fn position(&self, snapshot: &Snapshot) -> Duration {
@@ -58,7 +58,7 @@ impl Requests {
 
     fn seek_to(&mut self, to: Duration) -> HostCommand {
         self.position.set(to);
-        HostCommand::Seek(to)
+        HostCommand::Playback(PlaybackRequest::Seek(to))
     }
 
     /// Seeks a few seconds, within the recording.
@@ -92,25 +92,33 @@ mod tests {
     use rumormill_scenario::testing::snapshots;
 
     fn seek(seconds: u64) -> Option<HostCommand> {
-        Some(HostCommand::Seek(Duration::from_secs(seconds)))
+        Some(HostCommand::Playback(PlaybackRequest::Seek(Duration::from_secs(seconds))))
     }
 
     #[test]
     fn speed_steps_up_and_down() {
         let mut snapshot = snapshots::snapshot(snapshots::TICK);
         let mut requests = Requests::default();
-        assert_eq!(requests.change_speed(&snapshot, true), Some(HostCommand::Speed(200)));
-        assert_eq!(requests.change_speed(&snapshot, true), Some(HostCommand::Speed(500)), "no snapshot shows the first step yet");
+        assert_eq!(requests.change_speed(&snapshot, true), Some(HostCommand::Playback(PlaybackRequest::Speed(200))));
+        assert_eq!(
+            requests.change_speed(&snapshot, true),
+            Some(HostCommand::Playback(PlaybackRequest::Speed(500))),
+            "no snapshot shows the first step yet"
+        );
         snapshot.clock.speed_percent = 100;
         (0..REQUEST_SNAPSHOTS).for_each(|_| requests.snapshot_received());
-        assert_eq!(requests.change_speed(&snapshot, false), Some(HostCommand::Speed(50)), "the run did not adopt the speed");
+        assert_eq!(
+            requests.change_speed(&snapshot, false),
+            Some(HostCommand::Playback(PlaybackRequest::Speed(50))),
+            "the run did not adopt the speed"
+        );
         let mut requests = Requests::default();
         let all: Vec<_> = std::iter::from_fn(|| requests.change_speed(&snapshot, true)).collect();
-        assert_eq!(all.last(), Some(&HostCommand::Speed(Clock::FULL_SPEED)));
+        assert_eq!(all.last(), Some(&HostCommand::Playback(PlaybackRequest::Speed(Clock::FULL_SPEED))));
         let all: Vec<_> = std::iter::from_fn(|| requests.change_speed(&snapshot, false)).collect();
-        assert_eq!(all.last(), Some(&HostCommand::Speed(10)));
+        assert_eq!(all.last(), Some(&HostCommand::Playback(PlaybackRequest::Speed(10))));
         snapshot.clock.speed_percent = 130;
-        assert_eq!(Requests::default().change_speed(&snapshot, true), Some(HostCommand::Speed(200)));
+        assert_eq!(Requests::default().change_speed(&snapshot, true), Some(HostCommand::Playback(PlaybackRequest::Speed(200))));
     }
 
     #[test]

@@ -1,0 +1,25 @@
+//! Deduces the host where nobody has declared it: in a recording, and for a program that passes on only a [`Snapshot`].
+
+use crate::state::model::{Host, HostKind, RunKind, Snapshot};
+
+impl Host {
+    /// The host that would have made this snapshot.
+    pub fn deduced_from(snapshot: &Snapshot) -> Self {
+        let kind = match snapshot.kind {
+            _ if snapshot.ranking.is_some() => HostKind::Class,
+            RunKind::Node => HostKind::Node,
+            _ if snapshot.seed.is_some() || snapshot.controls.faults => HostKind::Cluster,
+            RunKind::Watch => HostKind::Watch,
+            // The first releases recorded a single node as an experiment.
+            RunKind::Experiment => HostKind::Node,
+        };
+        Self { is_replay: snapshot.recording.is_some(), ..Self::new(kind, snapshot.controls) }
+    }
+}
+
+impl Snapshot {
+    /// Whether the run is one node in a network of others, and not a cluster or a class.
+    pub fn is_single(&self) -> bool {
+        Host::deduced_from(self).is_single(self.nodes.len())
+    }
+}

@@ -1,0 +1,93 @@
+//! The commands of a node in a browser page, which runs in a simulation whose time is real.
+
+use super::node_requests::{NO_HOST_NAMES, NodeAccess, NodeExecutor};
+use crate::state::ConversationReader;
+use crate::state::model::{Answer, Capability, FaultRequest, Host, HostCommand, NodeRequest, PlaybackRequest, RunRequest, Sent};
+use rumormill_node::Simulation;
+use rumormill_node::chain::Hash256;
+use rumormill_node::proto::{Command, State};
+
+/// The index of the page's node, in its simulation and on its dashboard.
+const NODE: u32 = 0;
+
+/// What the commands of a page's dashboard act on, besides its simulation.
+#[doc(hidden)]
+pub struct BrowserHost {
+    /// What the answers call the node.
+    name: String,
+    /// Reads the messages on the link that the dashboard shows.
+    pub conversation: Option<ConversationReader>,
+}
+
+impl BrowserHost {
+    pub const fn new(name: String) -> Self {
+        Self { name, conversation: None }
+    }
+
+    /// Returns `None` if the command needs no answer.
+    pub fn perform(&mut self, command: HostCommand, simulation: &mut Simulation) -> Option<Answer> {
+        let host = Host::browser_node();
+        let lacks = |capability| Err(host.refusal(capability));
+        let mut executor = NodeExecutor { access: SimulatedNode(simulation), index: NODE, name: &self.name };
+
+        Some(match command {
+            HostCommand::Playback(PlaybackRequest::Listen(link)) => {
+                self.conversation = link.map(|(node, peer)| ConversationReader::new(node, peer));
+                return None;
+            }
+            HostCommand::Playback(request) => Err(host.refuse_pacing(&request)?),
+            HostCommand::Node(_, request) => executor.execute_now(&request),
+            HostCommand::Fault(request) => match request {
+                FaultRequest::Inject(_) | FaultRequest::Undo(_) => lacks(Capability::Faults),
+                FaultRequest::Misbehave { .. } => lacks(Capability::Misbehavior),
+                FaultRequest::DoubleSpend { .. } | FaultRequest::Add { .. } => lacks(Capability::ClusterFaults),
+            },
+            HostCommand::Run(request) => match request {
+                RunRequest::AllMining { is_on } => executor.execute_now(&NodeRequest::Mining { is_on }),
+                RunRequest::ToggleTraffic => lacks(Capability::Traffic),
+                RunRequest::Topology(_) => lacks(Capability::Topology),
+                RunRequest::Dismiss(_) => lacks(Capability::Dismiss),
+                RunRequest::HashRate { .. }
+                | RunRequest::SavePreset(_)
+                | RunRequest::SaveChains
+                | RunRequest::RestoreChains(_) => lacks(Capability::ClusterFaults),
+            },
+        })
+    }
+}
+
+struct SimulatedNode<'a>(&'a mut Simulation);
+
+impl SimulatedNode<'_> {
+    fn state(&self) -> Result<&State, String> {
+        self.0.node(NODE as usize).ok_or_else(|| "the node has stopped".to_owned())
+    }
+}
+
+impl NodeAccess for SimulatedNode<'_> {
+    async fn send(&mut self, command: Command) -> Result<Option<Hash256>, String> {
+        if matches!(command, Command::ConnectHost(_)) {
+            return Err(NO_HOST_NAMES.to_owned());
+        }
+        self.0.originate(NODE as usize, command).map_err(|error| error.to_string())
+    }
+
+    async fn mine(&mut self, blocks: u32) -> Result<Option<Sent>, String> {
+        let above = self.state()?.ledger().tip().height;
+        for _ in 0..blocks {
+            self.0.command(NODE as usize, Command::MineBlock);
+        }
+        Ok(Some(Sent::NextBlock { node: NODE, above }))
+    }
+
+    async fn switch_mining(&mut self, is_on: bool) -> Result<Option<u64>, String> {
+        let state = self.state()?;
+        if state.mining().is_some() == is_on {
+            return Ok(None);
+        }
+
+        let mining = is_on.then(|| state.last_mining());
+        self.send(Command::Mine(mining)).await?;
+        Ok(Some(mining.map_or(0, |mining| mining.tries_per_second)))
+    }
+}

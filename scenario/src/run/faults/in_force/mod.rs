@@ -1,0 +1,254 @@
+//! The one list of everything that is in force, in the order in which it began.
+//!
+//! Links, mining and conduct follow from this list. Whatever ends an entry only removes it, so no order of undos and expiries can
+//! bring back an earlier state. The list numbers, expires and undoes its own entries, for a cluster and a single node alike. It
+//! knows no preset and no backend, and hands each entry that has ended to its host.
+//!
+//! A *fault* is an entry with a number, which the Faults view and RPC list. A *change*, such as a new link or a ban, has none. Changes
+//! don't count toward the limit of faults, and clearing the faults leaves them alone.
+
+mod bans;
+mod undo;
+
+use crate::limits::MAX_FAULTS;
+use crate::preset::Fault;
+use crate::state::model::{Began, EntryId, FaultKind, Misconduct, Receipt};
+use crate::values::{LinkChange, format_duration};
+use rumormill_node::chain::NodeId;
+use std::collections::BTreeSet;
+use std::time::Duration;
+pub(super) use undo::describe_undo;
+
+/// The latest changes that can be undone. Earlier ones become permanent.
+const MAX_CHANGES: usize = 100;
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) enum Effect {
+    /// One of the faults that a preset can have.
+    Fault {
+        kind: Fault,
+        /// Nodes that it no longer keeps down, because they were started again.
+        released: BTreeSet<u32>,
+    },
+    Misconduct {
+        node: u32,
+        how: Misconduct,
+    },
+    DoubleSpend {
+        attacker: u32,
+        /// Hashes per second that take the place of the attacker's own.
+        loan: Option<u64>,
+    },
+    /// A setting for each of some nodes, sorted by index.
+    Mining(Vec<(u32, MinerSetting)>),
+    /// A link that the user has added or removed.
+    Link {
+        from: u32,
+        to: u32,
+        exists: bool,
+    },
+    /// Whether the automatic payments go on.
+    Payments(bool),
+    /// A node that the user has added.
+    Added(u32),
+    /// A ban that the user has had a node set. The entry ends when the ban does, which is unknown until the node has reported it.
+    Ban {
+        node: u32,
+        peer: NodeId,
+    },
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum MinerSetting {
+    /// Hashes per second. It also turns the miner on.
+    Rate(u64),
+    /// Turns it on or off, and leaves its rate.
+    Switch(bool),
+}
+
+/// What ends an entry, besides its time and the user.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Ending {
+    Nothing,
+    /// This node has caught up.
+    CatchUp(u32),
+    /// The double spend is decided. The end of an earlier one may still be reported before it has begun.
+    Race {
+        has_begun: bool,
+    },
+    /// That has happened, so the next tick ends the entry.
+    Reached,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) struct Entry {
+    pub id: EntryId,
+    pub effect: Effect,
+    /// `kill n3`, `n3 stops mining`
+    pub text: String,
+    pub is_users: bool,
+    pub since: Duration,
+    pub until: Option<Duration>,
+    pub ending: Ending,
+    /// Shown to the user, and unique within a run; `None` for a change.
+    pub number: Option<u32>,
+    /// Its index among a cluster's manual faults, if it is one and a preset can have it.
+    pub manual_index: Option<usize>,
+    /// The fault as a line of a preset; empty if there is none.
+    pub preset: String,
+}
+
+impl Entry {
+    pub(super) const fn fault(&self) -> Option<&Fault> {
+        if let Effect::Fault { kind, .. } = &self.effect { Some(kind) } else { None }
+    }
+
+    /// The node that it makes an adversary.
+    pub(super) const fn culprit(&self) -> Option<u32> {
+        match self.effect {
+            Effect::Misconduct { node, .. } | Effect::DoubleSpend { attacker: node, .. } => Some(node),
+            _ => None,
+        }
+    }
+
+    /// Whether it is a change that stays unless it is undone.
+    const fn is_lasting(&self) -> bool {
+        matches!(
+            self.effect,
+            Effect::Mining(_) | Effect::Link { .. } | Effect::Payments(_) | Effect::Added(_) | Effect::Ban { .. }
+        )
+    }
+
+    pub(super) fn kind(&self) -> FaultKind {
+        match self.fault() {
+            Some(Fault::Kill(_)) => FaultKind::Kill,
+            Some(Fault::Pause(_)) => FaultKind::Pause,
+            Some(Fault::Partition { .. }) => FaultKind::Partition,
+            Some(Fault::Link { change, .. }) => match change {
+                LinkChange { cut: Some(true), .. } => FaultKind::Cut,
+                LinkChange { latency: Some(_), .. } => FaultKind::Latency,
+                LinkChange { loss: Some(_), .. } => FaultKind::Loss,
+                LinkChange { bandwidth: Some(_), .. } => FaultKind::Bandwidth,
+                _ => FaultKind::Other,
+            },
+            _ => FaultKind::Other,
+        }
+    }
+
+    /// The answer to the command that has begun the entry: `fault #2: kill n3 for 30s`.
+    pub(super) fn receipt(&self) -> Receipt {
+        let Some(fault) = self.number else { return Receipt::plain(&self.text) };
+
+        let mut text = format!("fault #{fault}: {}", self.text);
+        if let Some(until) = self.until {
+            text.push_str(&format!(" for {}", format_duration(until.saturating_sub(self.since))));
+        }
+        let began = match self.effect {
+            Effect::Misconduct { node, how } => Began::Misconduct { fault, node, how },
+            _ => Began::Fault(fault),
+        };
+        Receipt { text, began }
+    }
+}
+
+#[derive(Default)]
+pub(super) struct InForce {
+    entries: Vec<Entry>,
+    last_id: u64,
+    last_number: u32,
+}
+
+impl InForce {
+    /// Adds an entry of the user's without a number or an end. The caller can make something else of it.
+    pub(super) fn add(&mut self, since: Duration, effect: Effect, text: String) -> &mut Entry {
+        self.last_id += 1;
+        self.entries.push_mut(Entry {
+            id: EntryId(self.last_id),
+            effect,
+            text,
+            is_users: true,
+            since,
+            until: None,
+            ending: Ending::Nothing,
+            number: None,
+            manual_index: None,
+            preset: String::new(),
+        })
+    }
+
+    /// # Errors
+    /// A message for the user if there is no room for another fault.
+    pub(super) fn check_room(&self) -> Result<(), String> {
+        if self.faults().count() >= MAX_FAULTS {
+            return Err(format!("{MAX_FAULTS} faults are active already: undo some first"));
+        }
+        Ok(())
+    }
+
+    /// Adds a fault with the next number. Without a `duration`, it lasts until it is undone.
+    pub(super) fn add_fault(&mut self, since: Duration, duration: Option<Duration>, effect: Effect, text: String) -> &mut Entry {
+        self.last_number += 1;
+        let number = self.last_number;
+
+        let entry = self.add(since, effect, text);
+        entry.number = Some(number);
+        entry.until = duration.map(|duration| since.saturating_add(duration));
+        entry
+    }
+
+    /// Adds a lasting change. Returns the oldest one if that has to make room, and so becomes permanent.
+    pub(super) fn add_change(&mut self, since: Duration, effect: Effect, text: String) -> Option<Entry> {
+        self.add(since, effect, text);
+
+        let oldest = self.iter().filter(|entry| entry.is_lasting()).nth_back(MAX_CHANGES)?.id;
+        self.remove(&mut |entry| entry.id == oldest).pop()
+    }
+
+    /// When the next entry's time is up.
+    pub(super) fn next_expiry(&self) -> Option<Duration> {
+        self.iter().filter_map(|entry| entry.until).min()
+    }
+
+    /// Removes the entries whose time is up, and returns those that leave their host something to do. A node ends a ban by itself.
+    pub(super) fn expire(&mut self, now: Duration) -> Vec<Entry> {
+        let mut ended = self.remove(&mut |entry| entry.until.is_some_and(|until| until <= now));
+        ended.retain(|entry| !matches!(entry.effect, Effect::Ban { .. }));
+        ended
+    }
+
+    /// Removes some entries, and returns them. `is_over` may change the others.
+    pub(super) fn remove(&mut self, is_over: &mut dyn FnMut(&mut Entry) -> bool) -> Vec<Entry> {
+        self.entries.extract_if(.., is_over).collect()
+    }
+
+    pub(super) fn iter(&self) -> std::slice::Iter<'_, Entry> {
+        self.entries.iter()
+    }
+
+    pub(super) fn iter_mut(&mut self) -> std::slice::IterMut<'_, Entry> {
+        self.entries.iter_mut()
+    }
+
+    pub(super) fn faults(&self) -> impl DoubleEndedIterator<Item = &Entry> {
+        self.iter().filter(|entry| entry.number.is_some())
+    }
+
+    pub(super) fn misconduct(&self, culprit: u32) -> Option<Misconduct> {
+        self.iter().find_map(|entry| match entry.effect {
+            Effect::Misconduct { node, how } if node == culprit => Some(how),
+            _ => None,
+        })
+    }
+
+    pub(super) fn double_spend(&mut self, node: u32) -> Option<&mut Entry> {
+        self.iter_mut().find(|entry| matches!(entry.effect, Effect::DoubleSpend { attacker, .. } if attacker == node))
+    }
+
+    /// Whether the automatic payments go on; `None` if no entry says so.
+    pub(super) fn payments(&self) -> Option<bool> {
+        self.iter().rev().find_map(|entry| match entry.effect {
+            Effect::Payments(is_on) => Some(is_on),
+            _ => None,
+        })
+    }
+}

@@ -1,0 +1,311 @@
+//! Carries out a [`NodeRequest`] and words its answer, wherever the node runs.
+//!
+//! Every host passes its requests to a [`NodeExecutor`]. They differ only in their [`NodeAccess`]: a task in this process, a
+//! simulation, a cluster's backend, or an RPC client.
+
+use crate::state::model::{Answer, Began, NodeRequest, Receipt, Refusal, RelayKind, Sent};
+use crate::values::format::{coins, plural};
+use crate::values::{PEER_FORMAT, PeerAddress};
+use rumormill_node::chain::{Hash256, NodeId, Transfer};
+use rumormill_node::proto::{Command, HostPeer, rumor};
+use std::net::{IpAddr, Ipv4Addr, SocketAddr};
+use std::pin::pin;
+use std::task::{Context, Poll, Waker};
+
+/// Bytes of the message that a user can publish for a test.
+const TEST_MESSAGE: usize = 1_024;
+
+/// Why a node that may be simulated isn't given a host name, which it couldn't look up.
+pub(crate) const NO_HOST_NAMES: &str = "host names don't work here: write the address, as in 127.0.0.1:8080";
+
+/// The way to one node. Errors are the reasons that the user is told, after the node's name.
+#[doc(hidden)]
+#[expect(async_fn_in_trait, reason = "only the futures of some hosts have to be `Send`")]
+pub trait NodeAccess {
+    /// Returns the id of the payment or message that the command has created, if the node tells it.
+    async fn send(&mut self, command: Command) -> Result<Option<Hash256>, String>;
+
+    /// Has the node mine blocks at once. Returns what identifies the first of them.
+    async fn mine(&mut self, blocks: u32) -> Result<Option<Sent>, String>;
+
+    /// Stops or resumes mining. Returns the new hashes per second, or `None` if there was nothing to change.
+    async fn switch_mining(&mut self, is_on: bool) -> Result<Option<u64>, String>;
+
+    /// Where the node with this index listens, if both are in one cluster.
+    fn address_of(&self, _index: u32) -> Option<SocketAddr> {
+        None
+    }
+}
+
+/// Runs the requests for one node.
+#[doc(hidden)]
+pub struct NodeExecutor<'a, A> {
+    pub access: A,
+    /// The node's index on the dashboard.
+    pub index: u32,
+    /// What the answers call the node.
+    pub name: &'a str,
+}
+
+impl<A: NodeAccess> NodeExecutor<'_, A> {
+    /// # Errors
+    /// Why nothing has changed.
+    pub async fn execute(&mut self, request: &NodeRequest) -> Answer {
+        let step = Step::of(request, &|index| self.access.address_of(index))?;
+        let name = self.name;
+        let refused = |reason| Refusal::Impossible(format!("{name}: {reason}"));
+
+        match step {
+            Step::Send(translation) => {
+                if let Some(pin) = translation.pin.clone() {
+                    self.access.send(pin).await.map_err(refused)?;
+                }
+                let id = self.access.send(translation.command.clone()).await.map_err(refused)?;
+                Ok(translation.receipt(name, id))
+            }
+            Step::Mine(blocks) => {
+                let first = self.access.mine(blocks).await.map_err(refused)?;
+                Ok(mined(name, blocks, first))
+            }
+            Step::SwitchMining(is_on) => {
+                let rate = self.access.switch_mining(is_on).await.map_err(refused)?;
+                switched_mining(self.index, name, is_on, rate)
+            }
+        }
+    }
+
+    /// Executes a request for a host without a runtime, whose access answers at once.
+    pub(super) fn execute_now(&mut self, request: &NodeRequest) -> Answer {
+        let name = self.name;
+        match pin!(self.execute(request)).poll(&mut Context::from_waker(Waker::noop())) {
+            Poll::Ready(answer) => answer,
+            Poll::Pending => Err(format!("{name} has not answered").into()),
+        }
+    }
+}
+
+fn mined(name: &str, blocks: u32, first: Option<Sent>) -> Receipt {
+    let began = match first {
+        Some(block) if blocks == 1 => Began::Sent(block),
+        // The dashboard follows only one block at a time.
+        _ => Began::Nothing,
+    };
+    Receipt { text: format!("{name} mines {}", plural(blocks.into(), "block", "blocks")), began }
+}
+
+fn switched_mining(index: u32, name: &str, is_on: bool, rate: Option<u64>) -> Answer {
+    match rate {
+        Some(rate) => Ok(Receipt { text: describe_switch(name, is_on), began: Began::Mining(vec![(index, rate)]) }),
+        None if is_on => Err(Refusal::Needless(format!("{name} is mining already"))),
+        None => Err(Refusal::Needless(format!("{name} isn't mining"))),
+    }
+}
+
+/// `n3 stops mining`
+pub(super) fn describe_switch(name: &str, is_on: bool) -> String {
+    format!("{name} {} mining", if is_on { "starts" } else { "stops" })
+}
+
+/// The call of a [`NodeAccess`] that carries out a request.
+pub(crate) enum Step {
+    Send(Box<Translation>),
+    Mine(u32),
+    SwitchMining(bool),
+}
+
+/// A request that the node has a [`Command`] for.
+pub(crate) struct Translation {
+    pub command: Command,
+    /// What the node does, to follow its name: `connects to 127.0.0.1:8081`.
+    pub description: String,
+    /// Goes first if the user accepts only a certain node at an address.
+    pin: Option<Command>,
+    /// What the command sets in motion, unless that depends on the node's answer.
+    began: Began,
+}
+
+/// Finds where a node of the same cluster listens, by its index.
+type Addresses<'a> = &'a dyn Fn(u32) -> Option<SocketAddr>;
+
+impl Step {
+    /// # Errors
+    /// A message for the user, if an address or id is invalid.
+    pub(crate) fn of(request: &NodeRequest, addresses: Addresses<'_>) -> Result<Self, String> {
+        let translation = match *request {
+            NodeRequest::Mine { blocks } => return Ok(Self::Mine(blocks)),
+            NodeRequest::Mining { is_on } => return Ok(Self::SwitchMining(is_on)),
+
+            NodeRequest::Publish => {
+                let message =
+                    Command::Publish { topic: "test".to_owned(), kind: "message".to_owned(), data: vec![0; TEST_MESSAGE] };
+                Translation::new(message, "publishes a message of 1 KiB; view 4 shows its path")
+            }
+            NodeRequest::Rumor { ref text } => Translation::new(rumor::command(text), "spreads your rumor"),
+            NodeRequest::Pay { ref to, ref name, amount, fee } => {
+                let receiver = parse_id(to)?;
+                let description = format!("pays {} coins to {}", coins(amount), called(&receiver, name));
+                Translation::new(Command::Transfer { to: receiver.account(), amount, fee }, description)
+            }
+            NodeRequest::Replace { transfer } => {
+                let Transfer { to, amount, fee, nonce, .. } = transfer;
+                let verb = if transfer.is_cancellation() { "cancels" } else { "bumps" };
+                let description = format!("{verb} its payment, with a fee of {} coins", coins(fee));
+                Translation::new(Command::ReplaceTransfer { to, amount, fee, nonce }, description)
+            }
+            NodeRequest::Connect { ref address } => connect(parse_peer(address, addresses)?),
+            NodeRequest::Forget { ref address } => {
+                let command = match parse_peer(address, addresses)? {
+                    Peer::At(address, _) => Command::Forget(address),
+                    Peer::Named(host) => Command::ForgetHost(host),
+                };
+                Translation::new(command, format!("forgets {address}"))
+            }
+            NodeRequest::Disconnect { ref id, ref name } => {
+                let peer = parse_id(id)?;
+                Translation::new(Command::Disconnect(peer), format!("disconnects from {}", called(&peer, name)))
+            }
+            NodeRequest::Ban { ref id, ref name, duration } => {
+                let peer = parse_id(id)?;
+                let ban = Translation::new(Command::Ban { peer, time: duration }, format!("bans {}", called(&peer, name)));
+                Translation { began: Began::Ban(peer), ..ban }
+            }
+            NodeRequest::Unban { ref id, .. } if let Ok(address) = id.parse::<IpAddr>() => {
+                Translation::new(Command::UnbanAddress(address), format!("unbans {address}"))
+            }
+            NodeRequest::Unban { ref id, ref name } => {
+                let peer = parse_id(id)?;
+                Translation::new(Command::Unban(peer), format!("unbans {}", called(&peer, name)))
+            }
+        };
+        Ok(Self::Send(Box::new(translation)))
+    }
+}
+
+impl Translation {
+    fn new(command: Command, description: impl Into<String>) -> Self {
+        Self { command, description: description.into(), pin: None, began: Began::Nothing }
+    }
+
+    /// `id` is that of the payment or message that the node with this name has created.
+    fn receipt(self, name: &str, id: Option<Hash256>) -> Receipt {
+        let began = match (&self.command, id) {
+            (Command::Publish { .. }, Some(id)) => Began::Sent(Sent::Known { kind: RelayKind::Message, id }),
+            (Command::Transfer { .. }, Some(id)) => Began::Sent(Sent::Known { kind: RelayKind::Transaction, id }),
+            _ => self.began,
+        };
+        Receipt { text: format!("{name} {}", self.description), began }
+    }
+}
+
+fn connect(peer: Peer) -> Translation {
+    let describe = |peer: String| format!("connects to {peer}, and reconnects if it has to");
+    match peer {
+        Peer::At(address, id) => {
+            let pin = id.map(|id| Command::Pin(address, id));
+            Translation { pin, ..Translation::new(Command::Connect(address), describe(address.to_string())) }
+        }
+        Peer::Named(host) => {
+            let description = describe(format!("{}:{}", host.host, host.port));
+            Translation::new(Command::ConnectHost(host), description)
+        }
+    }
+}
+
+fn parse_id(text: &str) -> Result<NodeId, String> {
+    text.parse().map_err(|_| "no peer has this id".to_owned())
+}
+
+/// What the user calls a peer. Whole ids are shortened.
+fn called(id: &NodeId, name: &str) -> String {
+    if name == id.to_string() { id.short() } else { name.to_owned() }
+}
+
+/// A peer that the user has typed.
+enum Peer {
+    /// With the only id that is accepted at this address, if the user has given one.
+    At(SocketAddr, Option<NodeId>),
+    /// The node looks the name up itself.
+    Named(HostPeer),
+}
+
+/// Parses an address or a host name with a port, or the name of a node in this cluster.
+fn parse_peer(text: &str, addresses: Addresses<'_>) -> Result<Peer, String> {
+    if let Some(index) = text.strip_prefix('n').and_then(|digits| digits.parse().ok()) {
+        let address = addresses(index).ok_or_else(|| format!("no {text} listens here: {PEER_FORMAT}"))?;
+        return Ok(Peer::At(address, None));
+    }
+
+    let peer: PeerAddress = text.parse().map_err(|error| format!("{text:?}: {error}"))?;
+    let local = (peer.host == "localhost").then(|| SocketAddr::from((Ipv4Addr::LOCALHOST, peer.port)));
+    Ok(match peer.socket_address().or(local) {
+        Some(address) => Peer::At(address, peer.id),
+        None => Peer::Named(HostPeer { host: peer.host, port: peer.port, node: peer.id }),
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const PEER: NodeId = NodeId([0xab; 32]);
+
+    /// In a cluster whose n5 listens.
+    fn translate(request: &NodeRequest) -> Result<Translation, String> {
+        match Step::of(request, &|index| (index == 5).then(|| SocketAddr::from(([10, 0, 0, 5], 8080))))? {
+            Step::Send(translation) => Ok(*translation),
+            _ => panic!("{request:?} has no command"),
+        }
+    }
+
+    fn connect(text: &str) -> Result<Translation, String> {
+        translate(&NodeRequest::Connect { address: text.to_owned() })
+    }
+
+    #[test]
+    fn connect_takes_an_address_or_a_node_name() {
+        for (text, address) in [
+            ("127.0.0.1:8081", "127.0.0.1:8081"),
+            ("[::1]:8081", "[::1]:8081"),
+            ("localhost:8081", "127.0.0.1:8081"),
+            ("8081", "127.0.0.1:8081"),
+            ("n5", "10.0.0.5:8080"),
+        ] {
+            assert_eq!(connect(text).unwrap().command, Command::Connect(address.parse().unwrap()), "{text}");
+        }
+
+        for invalid in ["n6", "", "127.0.0.1", "127.0.0.1:0", "127.0.0.1:99999", "n-1", "\u{202e}"] {
+            let error = connect(invalid).err().unwrap();
+            assert!(error.contains("as in 127.0.0.1:8080") || error.contains("from 1 to 65535"), "{invalid:?}: {error}");
+        }
+    }
+
+    #[test]
+    fn connect_keeps_a_host_name_and_the_expected_id() {
+        let host = HostPeer { host: "ann.test".to_owned(), port: 8080, node: Some(PEER) };
+        assert_eq!(connect(&format!("{PEER}@ann.test:8080")).unwrap().command, Command::ConnectHost(host));
+
+        let pin = Command::Pin("127.0.0.1:8080".parse().unwrap(), PEER);
+        assert_eq!(connect(&format!("{PEER}@127.0.0.1:8080")).unwrap().pin, Some(pin));
+    }
+
+    #[test]
+    fn unban_takes_a_peer_id_or_an_ip_address() {
+        let unban = |id: &str| translate(&NodeRequest::Unban { id: id.to_owned(), name: "bob".to_owned() });
+
+        assert_eq!(unban(&PEER.to_string()).unwrap().command, Command::Unban(PEER));
+        assert_eq!(unban("10.0.0.1").unwrap().command, Command::UnbanAddress([10, 0, 0, 1].into()));
+        assert!(unban("ab").is_err());
+        assert!(unban(&"ä".repeat(32)).is_err());
+    }
+
+    #[test]
+    fn receiver_of_a_payment_is_called_as_the_user_does() {
+        let description = |name: &str| {
+            let pay = NodeRequest::Pay { to: PEER.to_string(), name: name.to_owned(), amount: 250, fee: 1 };
+            translate(&pay).unwrap().description
+        };
+
+        assert_eq!(description("bob"), "pays 2.50 coins to bob");
+        assert_eq!(description(&PEER.to_string()), "pays 2.50 coins to abababab");
+    }
+}

@@ -1,0 +1,237 @@
+//! What carries out the dashboard's commands, and which of them it takes.
+//!
+//! Each host declares a [`Host`] before its first snapshot. [`Host::can`] alone decides what the dashboard offers, and
+//! [`Host::reason`] is what both of them tell a user who asks for more.
+
+use super::{PlaybackRequest, Refusal};
+use crate::preset::EngineKind;
+
+/// The commands that a run supports. The keys of the others are disabled.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Abilities {
+    /// Inject and undo faults.
+    pub faults: bool,
+    /// Connect, disconnect, ban and unban peers.
+    pub peers: bool,
+    /// Pause the run.
+    pub pause: bool,
+    /// Process a single event of a paused run.
+    pub step: bool,
+    /// Change the speed.
+    pub speed: bool,
+    /// More nodes can join the run.
+    pub joining: bool,
+    /// Start and stop the automatic payments.
+    pub traffic: bool,
+}
+
+/// What a host runs. For a replay, it is what was recorded.
+#[doc(hidden)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum HostKind {
+    /// The nodes of a preset, simulated or on this machine.
+    Cluster,
+    /// A teacher's node, and the members who have joined it.
+    Class,
+    /// One node in a network of others, in this process or in a page.
+    #[default]
+    Node,
+    /// Nodes in other processes, reached by RPC.
+    Watch,
+}
+
+/// Something that only some hosts can do.
+#[doc(hidden)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Capability {
+    /// Pay, publish and manage peers.
+    NodeRequests,
+    /// Stop and resume mining.
+    Mining,
+    /// Mine blocks on request, which needs proof of work.
+    InstantBlocks,
+    /// Slow links down, and undo.
+    Faults,
+    /// Pause nodes, and cut the links between them.
+    NetworkFaults,
+    /// Kill, add and link nodes, and save those changes.
+    ClusterFaults,
+    /// Take a single node offline.
+    OwnFaults,
+    Misbehavior,
+    /// Start and stop the automatic payments.
+    Traffic,
+    /// Choose how the members of a class are linked.
+    Topology,
+    /// Hide a watched node that is down.
+    Dismiss,
+    Pause,
+    Step,
+    Speed,
+    Seek,
+}
+
+/// The commands that a host can be handed. A program written for an earlier release knows only some.
+#[doc(hidden)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum CommandSet {
+    All,
+    /// Those that a [`RunCommand`](super::RunCommand) can express.
+    Extended,
+    /// Those that a [`UserCommand`](super::UserCommand) can express.
+    Basic,
+}
+
+/// What a host is, and what it can do.
+#[doc(hidden)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Host {
+    pub kind: HostKind,
+    pub is_replay: bool,
+    pub abilities: Abilities,
+    /// Without proof of work, blocks take time instead of hashes, so nothing can hurry them.
+    pub has_proof_of_work: bool,
+    /// A node on a public network must behave.
+    pub is_public: bool,
+    pub commands: CommandSet,
+}
+
+/// A host that can do nothing.
+impl Default for Host {
+    fn default() -> Self {
+        Self::new(HostKind::default(), Abilities::default())
+    }
+}
+
+impl Host {
+    pub const fn new(kind: HostKind, abilities: Abilities) -> Self {
+        Self { kind, is_replay: false, abilities, has_proof_of_work: true, is_public: false, commands: CommandSet::All }
+    }
+
+    pub fn cluster(engine: EngineKind, is_readonly: bool) -> Self {
+        let is_simulation = engine == EngineKind::Simulation;
+        let abilities = Abilities {
+            faults: !is_readonly,
+            peers: !is_readonly,
+            pause: is_simulation,
+            step: is_simulation,
+            speed: is_simulation,
+            joining: false,
+            traffic: !is_readonly,
+        };
+        Self::new(HostKind::Cluster, abilities)
+    }
+
+    pub fn class() -> Self {
+        Self::new(HostKind::Class, Abilities { faults: true, peers: true, joining: true, ..Abilities::default() })
+    }
+
+    pub fn single_node() -> Self {
+        Self::new(HostKind::Node, Abilities { faults: true, peers: true, traffic: true, ..Abilities::default() })
+    }
+
+    pub fn browser_node() -> Self {
+        Self::new(HostKind::Node, Abilities { peers: true, ..Abilities::default() })
+    }
+
+    /// `expects_more` says whether further nodes may appear after the first.
+    pub fn watch(expects_more: bool) -> Self {
+        Self::new(HostKind::Watch, Abilities { peers: true, joining: expects_more, ..Abilities::default() })
+    }
+
+    pub fn replay(recorded: HostKind) -> Self {
+        let abilities = Abilities { pause: true, step: true, speed: true, ..Abilities::default() };
+        Self { is_replay: true, ..Self::new(recorded, abilities) }
+    }
+
+    /// This host as it appears to somebody who has no keys to press.
+    pub fn without_controls(self) -> Self {
+        Self { abilities: Abilities::default(), ..self }
+    }
+
+    /// Whether a dashboard with so many nodes is that of one node in a network of others.
+    pub const fn is_single(&self, nodes: usize) -> bool {
+        nodes == 1 && matches!(self.kind, HostKind::Node | HostKind::Watch) && !self.abilities.joining
+    }
+
+    pub fn can(&self, capability: Capability) -> bool {
+        let Self { kind, abilities, .. } = *self;
+        let is_live = !self.is_replay;
+        let takes_faults = is_live && abilities.faults;
+        let takes_requests = is_live && abilities.peers;
+
+        match capability {
+            Capability::Mining | Capability::Misbehavior if self.commands == CommandSet::Basic => false,
+            Capability::NodeRequests => takes_requests,
+            // Members mine as their teacher says.
+            Capability::Mining => takes_requests && kind != HostKind::Class,
+            Capability::InstantBlocks => takes_requests && self.has_proof_of_work,
+            Capability::Faults => takes_faults,
+            Capability::NetworkFaults => takes_faults && kind != HostKind::Node,
+            Capability::ClusterFaults => takes_faults && kind == HostKind::Cluster,
+            Capability::OwnFaults => takes_faults && kind == HostKind::Node,
+            Capability::Misbehavior => takes_faults && kind != HostKind::Class && !self.is_public,
+            Capability::Traffic => is_live && abilities.traffic,
+            Capability::Topology => is_live && kind == HostKind::Class,
+            Capability::Dismiss => is_live && kind == HostKind::Watch,
+            Capability::Pause => abilities.pause,
+            Capability::Step => abilities.step,
+            Capability::Speed => abilities.speed,
+            Capability::Seek => self.is_replay,
+        }
+    }
+
+    /// Why the host lacks a capability, or where to find it.
+    pub fn reason(&self, capability: Capability) -> &'static str {
+        let is_class = self.kind == HostKind::Class;
+        match capability {
+            Capability::Pause | Capability::Step | Capability::Speed => "only with --engine simulation, or in a replay",
+            Capability::Seek => "only in a replay",
+            _ if self.is_replay => "a replay cannot be changed",
+            Capability::Topology => "only in a class (watch --listen)",
+            Capability::Dismiss => "only in `rumormill watch`",
+            _ if !self.abilities.peers => READ_ONLY,
+            Capability::NodeRequests => READ_ONLY,
+
+            Capability::Mining | Capability::Misbehavior if self.commands == CommandSet::Basic => "this program cannot do that",
+            Capability::Mining => "in a class, pause a member to stop its mining",
+            Capability::InstantBlocks => NO_PROOF_OF_WORK,
+            Capability::Traffic => "only on the dashboard of `rumormill node` or `rumormill cluster`",
+            Capability::ClusterFaults | Capability::Misbehavior if is_class => {
+                "only in a cluster: members of a class run on other machines"
+            }
+            Capability::Misbehavior if self.is_public => "only on lab chains, and this node has --profile public",
+            Capability::ClusterFaults => "only in a cluster",
+            Capability::NetworkFaults => "only in a cluster or a class (watch --listen)",
+            Capability::Faults | Capability::OwnFaults | Capability::Misbehavior => {
+                "only on the dashboard of `rumormill node` or `rumormill cluster`"
+            }
+        }
+    }
+
+    /// The answer to a command that needs a capability which the host lacks.
+    pub fn refusal(&self, capability: Capability) -> Refusal {
+        Refusal::Unsupported(self.reason(capability))
+    }
+
+    /// # Errors
+    /// Why the host lacks the capability.
+    pub fn require(&self, capability: Capability) -> Result<(), Refusal> {
+        if self.can(capability) { Ok(()) } else { Err(self.refusal(capability)) }
+    }
+
+    /// How a host that runs in real time refuses a request to change its pace; `None` for the requests that leave time alone.
+    pub fn refuse_pacing(&self, request: &PlaybackRequest) -> Option<Refusal> {
+        let needed = match request {
+            PlaybackRequest::Quit | PlaybackRequest::Listen(_) => return None,
+            PlaybackRequest::TogglePause | PlaybackRequest::Slide(_) => Capability::Pause,
+            PlaybackRequest::Step => Capability::Step,
+            PlaybackRequest::Speed(_) => Capability::Speed,
+            PlaybackRequest::Seek(_) => Capability::Seek,
+        };
+        Some(self.refusal(needed))
+    }
+}
+
+const READ_ONLY: &str = "this run is read-only (--readonly)";
+pub(super) const NO_PROOF_OF_WORK: &str = "only a block with proof of work can be mined on request";

@@ -1,0 +1,161 @@
+//! Carries out the commands of a single node's dashboard.
+
+use super::sample_payments::SamplePayments;
+use crate::session::{Outputs, own_node};
+use rumormill_node::Node;
+use rumormill_node::proto::{EventSink, NodeEvent};
+use rumormill_scenario::run::OwnFaults;
+use rumormill_scenario::state::model::{
+    Answer, Capability, FaultRequest, Host, HostCommand, HostReport, NodeRequest, PlaybackRequest, Receipt, RunRequest, Undoable,
+};
+use rumormill_scenario::state::{ConversationReader, RunEvent};
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::sync::mpsc::{UnboundedReceiver, unbounded_channel};
+
+/// Puts a tap in front of a node's sink, for the events that [`NodeHost::observe`] needs.
+pub(crate) fn tap_changes(sink: EventSink) -> (EventSink, UnboundedReceiver<NodeEvent>) {
+    let (sender, changes) = unbounded_channel();
+    let tap = move |event: NodeEvent| {
+        if OwnFaults::follows(&event.event) {
+            // Nobody listens while the node stops.
+            let _ = sender.send(event.clone());
+        }
+        sink(event);
+    };
+    (Arc::new(tap), changes)
+}
+
+/// What the commands of the node's dashboard act on.
+pub(crate) struct NodeHost<'a> {
+    host: Host,
+    node: &'a Node,
+    /// What the answers call the node.
+    name: String,
+    outputs: &'a Outputs,
+    pub(super) payments: SamplePayments,
+    faults: OwnFaults,
+    /// What the dashboard was last told that it can undo.
+    next_undo: Option<Undoable>,
+    /// Reads the messages on the link that the dashboard shows.
+    conversation: Option<ConversationReader>,
+}
+
+impl<'a> NodeHost<'a> {
+    /// `payment_rate` is the value of `--traffic`.
+    pub(crate) fn new(host: Host, node: &'a Node, name: String, payment_rate: Option<f64>, outputs: &'a Outputs) -> Self {
+        let payments = SamplePayments::new(payment_rate);
+        if payments.is_on() {
+            outputs.control(RunEvent::SamplePayments { is_on: true });
+        }
+
+        let faults = OwnFaults::new(host, &name);
+        Self { host, node, name, outputs, payments, faults, next_undo: None, conversation: None }
+    }
+
+    /// Returns `None` if the command needs no answer.
+    pub(crate) async fn perform(&mut self, command: HostCommand) -> Option<Answer> {
+        let answer = match command {
+            HostCommand::Playback(PlaybackRequest::Listen(link)) => {
+                self.conversation = link.map(|(node, peer)| ConversationReader::new(node, peer));
+                self.read_conversation();
+                return None;
+            }
+            HostCommand::Playback(request) => Err(self.host.refuse_pacing(&request)?),
+            HostCommand::Node(_, request) => self.perform_on_node(&request).await,
+            HostCommand::Fault(request) => self.perform_fault(&request).await,
+            HostCommand::Run(request) => self.perform_on_run(&request).await,
+        };
+
+        self.apply_faults();
+        Some(answer)
+    }
+
+    async fn perform_on_node(&mut self, request: &NodeRequest) -> Answer {
+        let receipt = own_node::execute(request, self.node, &self.name).await?;
+        self.faults.note_request(self.elapsed(), &receipt);
+        Ok(receipt)
+    }
+
+    async fn perform_fault(&mut self, request: &FaultRequest) -> Answer {
+        let receipt = self.faults.perform(self.elapsed(), request)?;
+        for reversal in std::mem::take(&mut self.faults.requests) {
+            own_node::execute(&reversal, self.node, &self.name).await?;
+        }
+        Ok(receipt)
+    }
+
+    async fn perform_on_run(&mut self, request: &RunRequest) -> Answer {
+        let missing = match *request {
+            RunRequest::AllMining { is_on } => return self.perform_on_node(&NodeRequest::Mining { is_on }).await,
+            RunRequest::ToggleTraffic => return Ok(self.toggle_payments()),
+
+            RunRequest::Topology(_) => Capability::Topology,
+            RunRequest::Dismiss(_) => Capability::Dismiss,
+            RunRequest::HashRate { .. } | RunRequest::SavePreset(_) | RunRequest::SaveChains | RunRequest::RestoreChains(_) => {
+                Capability::ClusterFaults
+            }
+        };
+        Err(self.host.refusal(missing))
+    }
+
+    fn toggle_payments(&mut self) -> Receipt {
+        let change = self.payments.toggle();
+        self.outputs.control(RunEvent::SamplePayments { is_on: self.payments.is_on() });
+        Receipt::plain(format!("{} {change}", self.name))
+    }
+
+    fn elapsed(&self) -> Duration {
+        self.outputs.clock.now().since(self.outputs.start)
+    }
+
+    /// Takes an event from [`tap_changes`].
+    pub(crate) fn observe(&mut self, event: &NodeEvent) {
+        self.faults.observe(event.at.since(self.outputs.start), &event.event);
+        self.apply_faults();
+    }
+
+    pub(super) fn awaits_expiry(&self) -> bool {
+        self.faults.awaits_expiry()
+    }
+
+    pub(super) fn advance_faults(&mut self) {
+        if let Some(run) = &self.outputs.state {
+            self.faults.advance(&run.snapshot());
+            self.apply_faults();
+        }
+    }
+
+    /// Brings the dashboard and the node into line with what is in force.
+    fn apply_faults(&mut self) {
+        let has_changed_faults = !self.faults.news.is_empty();
+        // A fault comes before its effects.
+        for news in self.faults.news.drain(..) {
+            self.outputs.control(news);
+        }
+
+        let next_undo = self.faults.next_undo();
+        if self.next_undo != next_undo {
+            self.next_undo.clone_from(&next_undo);
+            self.outputs.report(HostReport::NextUndo(next_undo));
+        }
+
+        if has_changed_faults {
+            self.node.set_other_links(self.faults.conditions());
+            for order in self.faults.orders() {
+                self.node.order(order);
+            }
+        }
+    }
+
+    pub(super) const fn is_listening(&self) -> bool {
+        self.conversation.is_some()
+    }
+
+    pub(super) fn read_conversation(&mut self) {
+        let Some(reader) = &mut self.conversation else { return };
+        if let Some(news) = reader.poll(|query| Some(self.node.capture()?.read(query))) {
+            self.outputs.control(news);
+        }
+    }
+}

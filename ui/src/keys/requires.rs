@@ -1,0 +1,70 @@
+//! When a key or a command is available.
+
+use rumormill_scenario::state::model::{Capability, Host, HostKind, Snapshot};
+
+/// The facts that decide which keys are available.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct KeyContext {
+    pub host: Host,
+    pub has_stage: bool,
+    /// The stage shows a copy of blocks.
+    pub has_copied_blocks: bool,
+}
+
+impl KeyContext {
+    pub(crate) fn new(host: Host, snapshot: &Snapshot) -> Self {
+        let stage = snapshot.stage.as_deref();
+        let has_copied_blocks = stage.is_some_and(|stage| !stage.copied_blocks.is_empty() && stage.comparison.is_none());
+        Self { host, has_stage: stage.is_some(), has_copied_blocks }
+    }
+}
+
+/// What a key binding or a command needs in order to work.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Requires {
+    Nothing,
+    /// A host with this capability.
+    Can(Capability),
+    /// A host that takes requests, and was asked to show one node.
+    SingleNode,
+    Live,
+    /// A class, live or in a replay.
+    Class,
+    /// Nodes in other processes, live or in a replay.
+    Watch,
+    Stage,
+    /// A stage that shows a copy of blocks.
+    CopiedBlocks,
+}
+
+impl Requires {
+    pub(crate) fn is_met(self, context: KeyContext) -> bool {
+        let host = context.host;
+        match self {
+            Self::Nothing => true,
+            Self::Can(capability) => host.can(capability),
+            Self::SingleNode => host.can(Capability::NodeRequests) && host.is_single(1),
+            Self::Live => !host.is_replay,
+            Self::Class => host.kind == HostKind::Class,
+            Self::Watch => host.kind == HostKind::Watch,
+            Self::Stage => context.has_stage,
+            Self::CopiedBlocks => context.has_copied_blocks,
+        }
+    }
+
+    /// Why the requirement isn't met, or where it is.
+    pub(crate) fn reason(self, context: KeyContext) -> &'static str {
+        let host = context.host;
+        match self {
+            Self::Nothing => "",
+            Self::Can(capability) => host.reason(capability),
+            Self::SingleNode if host.is_replay => host.reason(Capability::NodeRequests),
+            Self::SingleNode => "only in Peers",
+            Self::Live => "not in a replay",
+            Self::Class => "only in a class (watch --listen)",
+            Self::Watch => "only in `rumormill watch`",
+            Self::Stage => "only for a preset with a stage, such as a demo",
+            Self::CopiedBlocks => "only in a copy of blocks, as in lesson 0",
+        }
+    }
+}
