@@ -56,6 +56,14 @@ impl BlockRequests {
         }
     }
 
+    /// The node has mined a block that it withholds. Such a block may never join the main chain, so it serves a request at once.
+    pub(super) fn on_withheld(&mut self, block: BlockId) {
+        if self.waiting > 0 {
+            self.waiting -= 1;
+            self.last_served = Some(ServedRequest { number: self.served() + 1, block });
+        }
+    }
+
     pub(super) fn on_new_tip(&mut self, ledger: &Ledger) {
         let Some(block) = self.found.take() else { return };
         let has_joined = ledger.header(&block).is_some_and(|header| ledger.at_height(header.height) == Some(block));

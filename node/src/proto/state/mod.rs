@@ -147,6 +147,19 @@ impl State {
         self.miner.requests_at_once(&self.sync.ledger, self.clock(now), count)
     }
 
+    /// Whether a [`Command::MineBlock`] still waits for its block to be found.
+    #[doc(hidden)]
+    pub fn has_block_request(&self) -> bool {
+        self.miner.requested.waiting() > 0
+    }
+
+    /// Counts a block toward a [`Command::MineBlock`], for a wrapper that keeps the block from this node. Otherwise the node would
+    /// mine at full speed for as long as the wrapper does that.
+    #[doc(hidden)]
+    pub fn count_withheld_block(&mut self, id: crate::chain::BlockId) {
+        self.miner.requested.on_withheld(id);
+    }
+
     /// What the node's own clock shows at the time `now`, in Unix milliseconds. It dates and checks blocks by that.
     pub fn clock(&self, now: Time) -> u64 {
         now.as_millis().saturating_add_signed(self.cx.clock_skew)

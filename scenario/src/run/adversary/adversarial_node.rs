@@ -85,7 +85,7 @@ pub(super) trait Attack: Send {
     /// The time of [`BehaviorContext::wake_at`] has come.
     fn on_deadline(&mut self, _context: &mut BehaviorContext<'_>) {}
 
-    /// What the attack mines on the tip of the wrapped node, which then does not mine itself.
+    /// What the attack mines on the tip of the wrapped node, which then mines only on request.
     fn mining_job(&self, _node: &State) -> Option<MiningJob> {
         None
     }
@@ -177,12 +177,18 @@ impl<N: NodeBehavior> AdversarialNode<N> {
         self.with_attack(now, out, |attack, context| attack.on_start(context));
         self.mine_on_tip(now);
 
-        if self.miner.is_some() {
+        if self.replaces_mining() {
             out.push(Output::Mine(None));
         } else if had_miner {
             // The driver has missed the node's jobs since then.
             self.handle(now, Input::Command(Command::Mine(self.node.state().mining())), out);
         }
+    }
+
+    /// Whether the attack mines in place of the wrapped node. That node still mines the blocks that a user requests, and its driver
+    /// stops with the last of them.
+    fn replaces_mining(&self) -> bool {
+        self.miner.is_some() && !self.node.state().has_block_request()
     }
 
     fn with_attack<T>(
@@ -212,7 +218,7 @@ impl<N: NodeBehavior> AdversarialNode<N> {
                     self.peers.remove(connection);
                 }
                 Output::Event(Event::TipChanged { .. }) => self.mine_on_tip(now),
-                Output::Mine(_) if self.miner.is_some() => continue,
+                Output::Mine(_) if self.replaces_mining() => continue,
                 _ => {}
             }
             if self.with_attack(now, out, |attack, context| attack.on_output(context, &mut output)) {

@@ -135,32 +135,39 @@ impl DoubleSpender {
         Transfer { chain, from, to, amount: attempt.amount, fee: FEE, nonce: self.node.next_nonce(&from) }.sign(&self.keys)
     }
 
-    /// Turns a job of the wrapped node into that of the attack.
-    fn change_job(&self, job: &mut MiningJob, attempt: &DoubleSpend) {
-        if let Some(race) = &self.race {
-            *job = MiningJob {
-                tries_per_second: job.tries_per_second,
-                clock_skew: job.clock_skew,
-                ..race.ledger.mining_job(job.miner)
-            };
-        } else {
+    /// Turns a job of the wrapped node into that of the attack; `None` if there is nothing to mine.
+    fn change_job(&self, now: Time, mut job: Box<MiningJob>, attempt: &DoubleSpend) -> Option<Box<MiningJob>> {
+        let Some(race) = &self.race else {
             // The rival needs the earlier payments of its account, and room in the block.
             job.transactions.retain(|transaction| transaction.transfer.from == job.miner);
             job.transactions.push(self.payment(attempt, true));
+            return Some(job);
+        };
+
+        if self.node.has_block_request() {
+            let secret = race.ledger.requested_mining_job(job.miner, self.node.ledger().difficulty(), now.as_millis());
+            *job = MiningJob { tries_per_second: job.tries_per_second, ..secret };
+        } else {
+            // The node also hurries for other reasons, until its own chain grows. No secret block would end that.
+            let tries_per_second = self.node.mining()?.tries_per_second;
+            *job = MiningJob { tries_per_second, clock_skew: job.clock_skew, ..race.ledger.mining_job(job.miner) };
         }
+        Some(job)
     }
 
     /// Passes an input to the wrapped node, and hides the attack from its outputs.
     fn pass_on(&mut self, now: Time, input: Input, out: &mut Vec<Output>) {
         let mut outputs = Vec::new();
         self.node.handle(now, input, &mut outputs);
-        self.forward(outputs, out);
+        self.forward(now, outputs, out);
     }
 
-    fn forward(&mut self, outputs: Vec<Output>, out: &mut Vec<Output>) {
+    fn forward(&mut self, now: Time, outputs: Vec<Output>, out: &mut Vec<Output>) {
         for mut output in outputs {
             match (&mut output, self.series, &mut self.race) {
-                (Output::Mine(Some(job)), Some(series), _) => self.change_job(job, &series.attempt),
+                (Output::Mine(job), Some(series), _) => {
+                    *job = job.take().and_then(|job| self.change_job(now, job, &series.attempt))
+                }
                 (Output::Event(Event::BlockMined { id, .. }), ..) if self.reported.remove(id) => continue,
                 (Output::Event(event @ Event::TipChanged { .. }), _, Some(race)) => {
                     race.public_tip = Some(event.clone());
@@ -180,7 +187,7 @@ impl DoubleSpender {
         let mut outputs = Vec::new();
         self.node.handle(now, Input::Command(Command::Mine(self.node.mining())), &mut outputs);
         outputs.retain(|output| !matches!(output, Output::Event(Event::MiningChanged { .. })));
-        self.forward(outputs, out);
+        self.forward(now, outputs, out);
     }
 
     /// Takes a block that the driver has found. Returns false if it is not a part of the attack.
@@ -188,8 +195,11 @@ impl DoubleSpender {
         let Some(Series { attempt, .. }) = self.series else { return false };
         if let Some(race) = &mut self.race {
             // Otherwise it belongs to a job that was replaced.
-            if block.header.parent == race.ledger.tip().id {
-                out.extend(race.extend(block, now.as_millis()).into_iter().flatten().map(Output::Event));
+            if block.header.parent == race.ledger.tip().id
+                && let Some(events) = race.extend(block, now.as_millis())
+            {
+                self.node.count_withheld_block(block.id());
+                out.extend(events.into_iter().map(Output::Event));
             }
         } else if self.begin_race(now, &attempt, block, out).is_none() {
             return false;
@@ -214,6 +224,7 @@ impl DoubleSpender {
         let mut race =
             Race { ledger, blocks: Vec::new(), payment, confirmed: None, delivery: None, is_delivered: false, public_tip: None };
         let events = race.extend(block, now.as_millis())?;
+        self.node.count_withheld_block(block.id());
         out.push(race.event(DoubleSpendStage::Paid, attempt, self.node.ledger()));
         out.extend(events.into_iter().map(Output::Event));
         self.race = Some(Box::new(race));
@@ -228,7 +239,8 @@ impl DoubleSpender {
         let is_confirmed = race.confirmed.is_some_and(|height| ledger.tip().height + 1 >= height + attempt.confirmations);
         race.delivery = is_confirmed.then(|| race.delivery.unwrap_or(now + attempt.wait));
         race.is_delivered = race.delivery.is_some_and(|delivery| delivery <= now);
-        let has_won = race.is_delivered && race.ledger.tip().work > ledger.tip().work;
+        // Requested blocks come first, or the node would take a published block for a new one.
+        let has_won = race.is_delivered && race.ledger.tip().work > ledger.tip().work && !self.node.has_block_request();
         let Some(race) = self.race.take_if(|_| has_won || public >= secret + attempt.give_up) else { return };
         out.push(race.event(if has_won { DoubleSpendStage::Published } else { DoubleSpendStage::GaveUp }, &attempt, ledger));
         let count = series.count.map(|count| count.saturating_sub(1));
@@ -247,7 +259,7 @@ impl NodeBehavior for DoubleSpender {
     fn start(&mut self, now: Time, out: &mut Vec<Output>) {
         let mut outputs = Vec::new();
         self.node.start(now, &mut outputs);
-        self.forward(outputs, out);
+        self.forward(now, outputs, out);
     }
 
     fn handle(&mut self, now: Time, input: Input, out: &mut Vec<Output>) {
@@ -285,7 +297,7 @@ impl NodeBehavior for DoubleSpender {
     fn obey(&mut self, now: Time, order: Order, out: &mut Vec<Output>) {
         let mut outputs = Vec::new();
         self.node.obey(now, order, &mut outputs);
-        self.forward(outputs, out);
+        self.forward(now, outputs, out);
     }
 
     fn count_arriving(&mut self, now: Time, connection: ConnectionId, bytes: usize) {

@@ -16,6 +16,7 @@ use std::sync::mpsc::channel;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
+mod attackers;
 mod conversations;
 mod edits;
 mod free_play;

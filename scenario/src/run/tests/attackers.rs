@@ -1,0 +1,111 @@
+//! Attackers that are asked for blocks, and what people are told about those that a preset doesn't list.
+
+use super::*;
+use crate::run::NodeAction;
+use crate::state::model::Misconduct;
+use rumormill_node::proto::Command;
+use std::sync::atomic::AtomicUsize;
+use strum::VariantArray;
+
+const SECOND: Duration = Duration::from_secs(1);
+
+const ATTACKER: u32 = 0;
+const VICTIM: u32 = 1;
+
+/// Three miners that are too slow to find a block by themselves within a few seconds.
+const SLOW_MINERS: &str = r#"
+seed = 1
+engine = "simulation"
+topology.kind = "mesh"
+nodes = { count = 3, mining = { nodes = "all", block_time = "10m", tries_per_second = 1 } }
+"#;
+
+/// A simulation that counts the blocks of the [`ATTACKER`].
+struct Miners {
+    backend: SimulationBackend,
+    mined: Arc<AtomicUsize>,
+}
+
+impl Miners {
+    fn start(text: &str) -> Self {
+        let preset = Preset::parse("miners", text).unwrap_or_else(|error| panic!("{error}"));
+        let mut backend = SimulationBackend::new(&NodeFactory::new(&preset, None));
+
+        let mined = Arc::new(AtomicUsize::new(0));
+        let counter = Arc::clone(&mined);
+        backend.set_events(Arc::new(move |event| {
+            if event.node == ATTACKER && matches!(event.event, Event::BlockMined { .. }) {
+                counter.fetch_add(1, Ordering::Relaxed);
+            }
+        }));
+
+        for node in 0..preset.nodes.count {
+            backend.control(node, NodeAction::Start).unwrap();
+        }
+        backend.run_until(SECOND, &mut || true);
+        Self { backend, mined }
+    }
+
+    fn with_adversary(keys: &str) -> Self {
+        Self::start(&format!("adversary = [{{ nodes = \"n0\", {keys} }}]\n{SLOW_MINERS}"))
+    }
+
+    /// Asks a node for blocks. Returns how many the attacker mines in the next seconds, or gives up once they are too many.
+    fn request(&mut self, node: u32, blocks: usize) -> usize {
+        self.mined.store(0, Ordering::Relaxed);
+        for _ in 0..blocks {
+            self.backend.control(node, NodeAction::Command(Command::MineBlock)).unwrap();
+        }
+
+        let until = self.backend.elapsed() + 3 * SECOND;
+        self.backend.run_until(until, &mut || self.mined.load(Ordering::Relaxed) <= blocks);
+        self.mined.load(Ordering::Relaxed)
+    }
+}
+
+#[test]
+fn any_attacker_obeys_a_request_for_two_blocks() {
+    let mut cases = Vec::new();
+
+    let behaviors = "silent slow-loris invalid-blocks invalid-transactions header-flood withheld-bodies selfish-mining \
+                     equivocation stale-announcer ban-baiting eclipse sybil";
+    for behavior in behaviors.split(' ') {
+        cases.push((behavior, Miners::with_adversary(&format!("behavior = {behavior:?}"))));
+    }
+    cases.push(("slow", Miners::with_adversary(r#"behavior = "slow", delay = "1s""#)));
+    cases.push(("spam", Miners::with_adversary(r#"behavior = "spam", messages_per_second = 10"#)));
+
+    // Each phase is reached by a block of each of these nodes in turn.
+    let phases: [(&str, &[u32]); 5] = [
+        ("double spend before its payment", &[]),
+        ("double spend in the lead", &[ATTACKER]),
+        ("double spend one block from winning", &[ATTACKER, VICTIM]),
+        ("double spend far behind", &[ATTACKER, VICTIM, VICTIM, VICTIM, VICTIM]),
+        ("double spend between attempts", &[ATTACKER, VICTIM, ATTACKER]),
+    ];
+    for (phase, earlier_miners) in phases {
+        let mut miners = Miners::with_adversary(r#"behavior = "double-spend", victim = "n1", pause = "1h""#);
+        for miner in earlier_miners {
+            miners.request(*miner, 1);
+        }
+        cases.push((phase, miners));
+    }
+    let keys = r#"behavior = "double-spend", victim = "n1", amount = 1000000"#;
+    cases.push(("double spend without the coins", Miners::with_adversary(keys)));
+
+    for how in Misconduct::VARIANTS {
+        let mut miners = Miners::start(SLOW_MINERS);
+        miners.backend.set_misconduct(ATTACKER, Some(*how)).unwrap();
+        cases.push((how.infinitive(), miners));
+    }
+
+    let mut disobedient = Vec::new();
+    for (name, mut miners) in cases {
+        let requested = miners.request(ATTACKER, 2);
+        let afterwards = miners.request(ATTACKER, 0);
+        if (requested, afterwards) != (2, 0) {
+            disobedient.push(format!("{name}: {requested} blocks, and then {afterwards}"));
+        }
+    }
+    assert!(disobedient.is_empty(), "{disobedient:#?}");
+}
