@@ -7,7 +7,7 @@
 
 use crate::preset::AttackKind;
 use crate::run::node_factory::connect_block;
-use rumormill_node::chain::{Block, BlockId, KeyPair, Ledger, MiningJob, PaymentStatus, Transaction, Transfer, TxId};
+use rumormill_node::chain::{AccountId, Block, BlockId, KeyPair, Ledger, MiningJob, PaymentStatus, Transaction, Transfer, TxId};
 use rumormill_node::proto::{
     Backlog, BehaviorWrapper, Command, ConnectionId, DoubleSpend, DoubleSpendStage, Event, Input, NodeBehavior, Order, Output,
     State, Time,
@@ -47,8 +47,16 @@ struct Race {
     /// When the victim hands over the goods, once it has its confirmations.
     delivery: Option<Time>,
     is_delivered: bool,
-    /// The last [`Event::TipChanged`] of the wrapped node. Observers get those of the secret branch instead.
-    public_tip: Option<Event>,
+    /// The [`Event::TipChanged`] for the tip of the wrapped node. Observers get those of the secret branch instead, until the attacker
+    /// gives up.
+    public_tip: Event,
+}
+
+/// The event that reports the tip of a ledger, for the node with this account.
+fn tip_event(ledger: &Ledger, account: &AccountId) -> Event {
+    let tip = ledger.tip();
+    let balance = ledger.state().get(account).map_or(0, |account| account.balance);
+    Event::TipChanged { id: tip.id, height: tip.height, balance, transactions: ledger.state().transfers() }
 }
 
 impl Race {
@@ -56,13 +64,10 @@ impl Race {
     fn extend(&mut self, block: &Arc<Block>, now: u64) -> Option<Vec<Event>> {
         connect_block(&mut self.ledger, block, now)?;
         self.blocks.push(Arc::clone(block));
-        let (id, header, state) = (block.id(), block.header, self.ledger.state());
         let mined = Event::block_mined(self.ledger.spec(), block);
-        let balance = state.get(&header.miner).map_or(0, |account| account.balance);
-        let transactions = state.transfers();
         let transfers: Vec<_> = block.transactions.iter().map(|transaction| transaction.transfer).collect();
-        let content = (!transfers.is_empty()).then_some(Event::Transfers { id, transfers });
-        let tip = Event::TipChanged { id, height: header.height, balance, transactions };
+        let content = (!transfers.is_empty()).then_some(Event::Transfers { id: block.id(), transfers });
+        let tip = tip_event(&self.ledger, &block.header.miner);
         Some([Some(mined), content, Some(tip)].into_iter().flatten().collect())
     }
 
@@ -115,7 +120,7 @@ impl DoubleSpender {
         let Some(Series { attempt, .. }) = self.series.take() else { return };
         if let Some(race) = self.race.take() {
             out.push(race.event(DoubleSpendStage::GaveUp, &attempt, self.node.ledger()));
-            out.extend(race.public_tip.map(Output::Event));
+            out.push(Output::Event(race.public_tip));
         }
         self.renew_job(now, out);
         self.report_end(out);
@@ -170,7 +175,7 @@ impl DoubleSpender {
                 }
                 (Output::Event(Event::BlockMined { id, .. }), ..) if self.reported.remove(id) => continue,
                 (Output::Event(event @ Event::TipChanged { .. }), _, Some(race)) => {
-                    race.public_tip = Some(event.clone());
+                    race.public_tip = event.clone();
                     continue;
                 }
                 (Output::Event(Event::Payment { id, status, .. }), _, Some(race)) if *id == race.payment => {
@@ -221,8 +226,9 @@ impl DoubleSpender {
             return None;
         }
         let (ledger, payment) = (self.node.ledger().truncated(tip.height)?, self.payment(attempt, false).id());
+        let public_tip = tip_event(&ledger, &block.header.miner);
         let mut race =
-            Race { ledger, blocks: Vec::new(), payment, confirmed: None, delivery: None, is_delivered: false, public_tip: None };
+            Race { ledger, blocks: Vec::new(), payment, confirmed: None, delivery: None, is_delivered: false, public_tip };
         let events = race.extend(block, now.as_millis())?;
         self.node.count_withheld_block(block.id());
         out.push(race.event(DoubleSpendStage::Paid, attempt, self.node.ledger()));
@@ -249,7 +255,7 @@ impl DoubleSpender {
             self.reported.extend(race.blocks.iter().map(|block| block.id()));
             race.blocks.into_iter().for_each(|block| self.pass_on(now, Input::Submitted(block), out));
         } else {
-            out.extend(race.public_tip.map(Output::Event));
+            out.push(Output::Event(race.public_tip));
         }
         self.renew_job(now, out);
     }

@@ -279,6 +279,18 @@ fn double_spend_ends_when_it_is_undone_or_its_attacker_dies() {
 }
 
 #[test]
+fn attacker_that_gives_up_before_any_public_block_leaves_its_secret_tip() {
+    let mut game = Game::after(20);
+    game.send(double_spend(750_000));
+    game.send(RunCommand::Mining { node: None, is_on: false });
+    game.inject(Fault::Mine { blocks: 2, node: 3 });
+    game.within(1, |now| now.nodes[3].height == now.nodes[2].height + 2);
+
+    game.send(RunCommand::Behave(3));
+    game.within(1, is_whole);
+}
+
+#[test]
 fn double_spend_with_its_own_hash_power_borrows_none_and_can_be_undone() {
     let mut game = Game::after(20);
     let before = game.speeds();
