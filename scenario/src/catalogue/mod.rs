@@ -58,6 +58,20 @@ impl Measure {
         self.entry().unit
     }
 
+    pub(crate) const fn is_about_adversaries(self) -> bool {
+        matches!(
+            self,
+            Self::Adversaries
+                | Self::Attacker
+                | Self::AdversaryPower
+                | Self::AdversaryShare
+                | Self::AdversaryShareWithSecret
+                | Self::AdversaryLinks
+                | Self::Eclipsed
+                | Self::FirstBan
+        )
+    }
+
     /// One of its values, as a part of a sentence.
     pub(crate) fn describe(self, value: Value) -> String {
         let Entry { unit, noun, is_spoken, .. } = self.entry();

@@ -15,7 +15,7 @@ pub(super) struct FinalBlock {
     pub at: Duration,
 }
 
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub(super) struct FinalBlocks {
     /// The first final block at each height.
     by_height: BTreeMap<u64, FinalBlock>,

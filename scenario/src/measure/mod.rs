@@ -4,6 +4,7 @@
 //! and series for charts. Durations go into log-linear histograms of bounded size, as in HdrHistogram. `formulas` computes the
 //! measures of the catalogue from them, and `chain` says what the main chain is. The [`ExpectationChecker`] has a probe and a time
 //! window for each expectation of the preset.
+//! Once a node is told to misbehave, a copy of the facts counts it as an adversary, for the stage and the closing summary.
 //! Several runs are compared by Student's confidence interval and Welch's t-test.
 //!
 //! A *measure* is a number that describes a run, and a *reading* is a node's report of its counters. The *warm-up* is the time before

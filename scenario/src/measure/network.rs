@@ -7,16 +7,21 @@ use crate::preset::Plan;
 use crate::values::NameTable;
 use rumormill_node::chain::{BlockId, NodeId};
 use rumormill_node::proto::{ConnectionId, SyncPhase};
+use rumormill_node::small_map::SmallMap;
 use rumormill_node::small_set::SmallSet;
 use std::collections::{BTreeSet, HashMap};
 use std::time::Duration;
 
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub(crate) struct Network {
     pub(super) nodes: Vec<NodeFacts>,
     /// The group of each node: nodes of different groups cannot reach each other.
     pub(super) groups: Vec<u32>,
+    /// For each node, whether the preset lists it as an adversary.
     adversaries: Vec<bool>,
+    /// The nodes that have been told to misbehave during the run, each with whether it still does. Only
+    /// [the facts on screen](super::RunFacts::on_screen) have any.
+    attackers: SmallMap<u32, bool>,
     /// See [`Plan::starved`].
     starved: BTreeSet<u32>,
     pub(super) indices: HashMap<NodeId, u32>,
@@ -55,6 +60,15 @@ impl Network {
         if let Some(node) = self.nodes.get_mut(node as usize) {
             node.set_down();
         }
+        // A node that restarts is honest, until it reports otherwise.
+        if let Some(is_attacking) = self.attackers.get_mut(&node) {
+            *is_attacking = false;
+        }
+        self.count_running();
+    }
+
+    pub(super) fn set_attacking(&mut self, node: u32, is_attacking: bool) {
+        self.attackers.insert(node, is_attacking);
         self.count_running();
     }
 
@@ -162,7 +176,12 @@ impl Network {
     }
 
     pub(crate) fn is_honest(&self, node: u32) -> bool {
-        self.adversaries.get(node as usize) == Some(&false)
+        self.adversaries.get(node as usize) == Some(&false) && !self.is_attacking(node)
+    }
+
+    /// Whether a node has been told to misbehave during the run, and still does.
+    pub(crate) fn is_attacking(&self, node: u32) -> bool {
+        self.attackers.get(&node) == Some(&true)
     }
 
     pub(super) fn honest_nodes(&self) -> impl Iterator<Item = (u32, &NodeFacts)> {
@@ -170,7 +189,7 @@ impl Network {
     }
 
     pub(crate) fn has_adversaries(&self) -> bool {
-        self.adversaries.contains(&true)
+        self.adversaries.contains(&true) || !self.attackers.is_empty()
     }
 
     /// The number of a node's peers that are no adversaries.

@@ -8,6 +8,7 @@ use std::time::Duration;
 /// More would not fit into a panel.
 const KEPT: usize = 6;
 
+#[derive(Clone)]
 pub(crate) struct OwnPayment {
     pub payer: u32,
     pub fee: u64,
@@ -29,7 +30,7 @@ impl OwnPayment {
 }
 
 /// The latest ones, oldest first.
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub(crate) struct OwnPayments(VecDeque<OwnPayment>);
 
 impl OwnPayments {

@@ -10,7 +10,7 @@ use std::time::Duration;
 const BANDS: u64 = 4;
 
 /// Attempts to spend coins twice.
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub struct DoubleSpends {
     /// Attempts that have ended: the attacker has published its branch, or given up.
     pub attempts: u64,
@@ -53,7 +53,7 @@ pub struct FeeBand {
 }
 
 /// Waiting times by fee.
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub struct FeeWaits {
     /// From the lowest fees to the highest; empty if the preset sets no fees.
     pub bands: Vec<FeeBand>,

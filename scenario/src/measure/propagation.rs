@@ -20,7 +20,7 @@ const UNDECIDED: usize = 16;
 /// Marks a node that does not have the item yet.
 const NOT_REACHED: u8 = u8::MAX;
 
-#[derive(Default)]
+#[derive(Clone, Default)]
 struct Trace {
     created: Time,
     /// Whether its times count.
@@ -45,7 +45,7 @@ impl Trace {
 }
 
 /// Propagation of all blocks, or of all transactions, through a network.
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub struct Propagation {
     nodes: usize,
     // Never iterated, so the order of a hash map does not matter. Keys are the first eight bytes of hashes.

@@ -21,6 +21,7 @@ const SHOWN: usize = 48;
 const BEFORE_DIFFERENCE: usize = 16;
 
 /// What a node has said that a key is.
+#[derive(Clone)]
 struct Claim {
     /// The start of it, if there was no room for all.
     value: String,
@@ -40,7 +41,7 @@ impl Claim {
 /// The name of a protocol, and a key of it.
 type Key = Arc<(String, String)>;
 
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub struct ProtocolVerdicts {
     names: NameTable,
     /// The first claim of each key.

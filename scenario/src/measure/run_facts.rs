@@ -24,10 +24,11 @@ use rumormill_node::small_set::SmallSet;
 use rumormill_node::util::sanitize;
 use std::borrow::Cow;
 use std::collections::BTreeMap;
+use std::sync::Arc;
 use std::time::Duration;
 
 /// What is known of a run and its nodes, collected from events.
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub struct RunFacts {
     pub blocks: Propagation,
     pub transactions: Propagation,
@@ -72,9 +73,17 @@ pub struct RunFacts {
     /// Repeated copies of published messages and rumors.
     pub(crate) protocol_duplicates: u64,
     warm_up_traffic: Traffic,
+    /// The copy for [`Self::on_screen`]. It is made when a node first misbehaves, so most runs don't pay for it.
+    screen_copy: Option<Box<Self>>,
 }
 
 impl RunFacts {
+    /// The facts that the stage and the closing summary show, in which a node that was told to misbehave is an adversary for as long as it
+    /// does. Expectations, triggers and reports count only the adversaries of the preset, so that they mean the same in every run.
+    pub(crate) fn on_screen(&self) -> &Self {
+        self.screen_copy.as_deref().unwrap_or(self)
+    }
+
     /// The index of the node with this id.
     pub fn index(&self, id: &NodeId) -> Option<u32> {
         self.network.index(id)
@@ -215,8 +224,43 @@ impl RunFacts {
         }
     }
 
-    /// Processes an event. Returns the traffic that it reports.
+    /// Makes a change to these facts, and to those [on screen](Self::on_screen).
+    pub(super) fn update(&mut self, change: impl Fn(&mut Self)) {
+        change(self);
+        if let Some(copy) = &mut self.screen_copy {
+            change(copy);
+        }
+    }
+
+    /// Processes an event, also for the facts on screen. Returns the traffic that it reports.
     pub(super) fn on_event(&mut self, event: &NodeEvent) -> Traffic {
+        if let Event::Misbehaving { behavior } = &event.event {
+            let mut copy = self.screen_copy.take().unwrap_or_else(|| Box::new(self.copy_for_screen()));
+            copy.set_attacking(event.node, behavior.is_some());
+            self.screen_copy = Some(copy);
+        }
+
+        if let Some(copy) = &mut self.screen_copy {
+            copy.track(event);
+        }
+        self.track(event)
+    }
+
+    fn copy_for_screen(&self) -> Self {
+        let mut copy = self.clone();
+        // Shared tallies would count each event twice, and only reports read them.
+        copy.events.tallies = Arc::default();
+        copy
+    }
+
+    fn set_attacking(&mut self, node: u32, is_attacking: bool) {
+        let old_tip = self.network.followed_tip(node);
+        self.network.set_attacking(node, is_attacking);
+        self.on_tip_changed(node, old_tip);
+    }
+
+    /// Passes an event to the parts that it concerns. Returns the traffic that it reports.
+    fn track(&mut self, event: &NodeEvent) -> Traffic {
         if self.events.count(event) {
             return Traffic::default();
         }

@@ -80,6 +80,7 @@ pub(super) struct ChartPoint {
 }
 
 /// The propagation of a block or transaction.
+#[derive(Clone)]
 struct Trace {
     id: [u8; 32],
     /// `None`: it is a transaction.
@@ -91,7 +92,7 @@ struct Trace {
     took: Option<Duration>,
 }
 
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub struct Series {
     samples: Vec<ChartPoint>,
     /// How many samples to skip after each one, and how many were skipped since the last.

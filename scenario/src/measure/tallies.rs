@@ -139,7 +139,7 @@ impl Tallies {
 }
 
 /// The number of events of each kind, wherever they were counted.
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub(super) struct EventCounts {
     pub(super) tallies: Arc<Tallies>,
     others: BTreeMap<&'static str, u64>,

@@ -2,7 +2,7 @@
 
 use super::text::protocol_values;
 use super::{Figures, NOTHING_CHECKED, ProtocolFigures, Report, RunReport, format_expectation};
-use crate::measure::{PastFault, Propagation};
+use crate::measure::{PastFault, Propagation, TipStatus};
 use crate::state::model::{ExpectationLine, Snapshot, Verdict};
 use crate::values::format::{bytes, coins, exact, format_duration, id_prefix, millis, plural};
 use rumormill_node::util::sanitize;
@@ -21,34 +21,39 @@ impl Report<'_> {
     /// What happened, the main figures and the verdict, in several lines. `length` is how long the nodes ran, which on a dashboard
     /// can be far beyond the verdict.
     pub fn summary(&self, length: Duration) -> String {
-        let data = self.data();
         let has_gone_on = length > self.outcome.elapsed + SAME_END;
 
         let mut lines = vec![self.introduction(if has_gone_on { length } else { self.outcome.elapsed }, self.ending())];
-        lines.extend(self.course(&data, length));
+        lines.extend(self.on_screen().course(length));
 
         lines.push(String::new());
         if has_gone_on {
             lines.push(format!("The run was judged after {}, and went on from there.", run_time(self.outcome.elapsed)));
         }
         if !self.is_chainless() && self.facts.verdicts.failures().next().is_none() {
-            lines.push(self.standing(if has_gone_on { "State at that point" } else { "Final state" }));
+            lines.push(if has_gone_on { self.standing("State at that point", &self.outcome.tips) } else { self.final_state() });
         }
         lines.push(self.verdict());
         lines.extend(unmet(&self.outcome.lines));
-        lines.extend(data.skipped_expectations.iter().map(|expectation| format!("  skipped: {expectation}")));
+        lines.extend(self.preset.skipped_expectations.iter().map(|expectation| format!("  skipped: {expectation}")));
         lines.join("\n")
     }
 
     /// What happened, for somebody who has played with the run or watched it, and hasn't asked for a verdict.
     pub fn account(&self, length: Duration) -> String {
         let mut lines = vec![self.introduction(length, "")];
-        lines.extend(self.course(&self.data(), length));
+        lines.extend(self.on_screen().course(length));
         lines.join("\n")
     }
 
+    /// The run as its dashboard has shown it, where an attacker counts as one even if the preset doesn't list it.
+    fn on_screen(&self) -> Self {
+        Self { facts: self.facts.on_screen(), ..*self }
+    }
+
     /// The faults and the figures.
-    fn course(&self, data: &RunReport, length: Duration) -> Vec<String> {
+    fn course(&self, length: Duration) -> Vec<String> {
+        let data = &self.data();
         let mut lines = faults(&self.facts.faults);
         match self.preset.measure_from {
             Some(from) if from >= length => {
@@ -158,8 +163,19 @@ impl Report<'_> {
         Some(format!("A typical {noun} reached half the {nodes} in {to_half}, and all of them in {to_all} (medians)."))
     }
 
-    fn standing(&self, label: &str) -> String {
-        let tips = &self.outcome.tips;
+    /// The tips without those of attackers, unless the run has failed: the tip of an attacker that the preset doesn't list may be why.
+    fn final_state(&self) -> String {
+        let mut tips = self.outcome.tips.clone();
+        if !self.outcome.has_failed() {
+            for (_, _, nodes) in &mut tips.groups {
+                nodes.retain(|node| !self.facts.on_screen().network.is_attacking(*node));
+            }
+            tips.groups.retain(|(_, _, nodes)| !nodes.is_empty());
+        }
+        self.standing("Final state", &tips)
+    }
+
+    fn standing(&self, label: &str, tips: &TipStatus) -> String {
         let text = if self.plan.count > LISTED_NODES && tips.groups.len() > 1 {
             format!("the nodes disagree: {}", tips.summary())
         } else {

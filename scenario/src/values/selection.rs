@@ -239,7 +239,7 @@ impl From<Selection> for String {
 }
 
 /// What sentences call nodes: by the name that they have here, or else by their number, such as `n3`.
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub(crate) struct NameTable(SmallMap<u32, String>);
 
 impl NameTable {

@@ -21,6 +21,7 @@ const RECENT: u64 = 1_024;
 /// Height and id of a block.
 pub(crate) type BlockKey = (u64, BlockId);
 
+#[derive(Clone)]
 pub struct Block {
     pub parent: BlockId,
     pub miner: u32,
@@ -55,6 +56,7 @@ impl From<Arrival> for ShortArrival {
     }
 }
 
+#[derive(Clone)]
 pub(super) struct Entry {
     pub block: Block,
     /// Its nearest ancestor in the index.
@@ -64,7 +66,7 @@ pub(super) struct Entry {
 }
 
 /// The blocks that a run has mined. In a long run, only the latest ones and those around its forks are kept.
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub struct BlockHistory {
     pub(super) blocks: BTreeMap<BlockKey, Entry>,
     /// The first block that was mined at the greatest height.

@@ -12,7 +12,7 @@ struct Credit {
 }
 
 /// What each miner has contributed to a stretch of a chain.
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub(super) struct Credits {
     length: u64,
     /// Without the blocks of the warm-up.
@@ -74,7 +74,7 @@ pub struct MinedBlocks {
 }
 
 /// The blocks that each miner has found since the warm-up.
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub struct Miners {
     pub counts: BTreeMap<u32, MinedBlocks>,
 }

@@ -23,7 +23,7 @@ use miners::Credits;
 use rumormill_node::small_map::SmallMap;
 
 /// A path through the index, and who has mined it.
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub(super) struct Chain {
     tip: BlockKey,
     /// Its highest block in the index. That is the tip, unless the tip was mined outside the run.
@@ -68,7 +68,7 @@ impl Chain {
 }
 
 /// Follows the main chain and the longest mined one.
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub(super) struct Chains {
     main: Chain,
     longest_mined: Chain,

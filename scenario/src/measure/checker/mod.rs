@@ -46,7 +46,7 @@ impl ExpectationChecker {
     /// Forgets what was measured so far.
     fn end_warm_up(&mut self) {
         self.measure_from = None;
-        self.facts.end_warm_up();
+        self.facts.update(RunFacts::end_warm_up);
         for check in &mut self.checks {
             check.end_warm_up();
         }
@@ -64,7 +64,7 @@ impl ExpectationChecker {
     /// Sets the group of each node: nodes of different groups cannot reach each other.
     pub fn set_groups(&mut self, at: Duration, groups: Vec<u32>) {
         self.advance(at);
-        self.facts.network.groups = groups;
+        self.facts.update(|facts| facts.network.groups.clone_from(&groups));
         self.update(&What::SameTip);
     }
 
@@ -77,14 +77,16 @@ impl ExpectationChecker {
 
     /// A node should run: until it reports its tip, the nodes do not agree.
     pub fn expect_node(&mut self, node: u32) {
-        if let Some(node) = self.facts.network.nodes.get_mut(node as usize) {
-            node.is_expected = true;
-        }
+        self.facts.update(|facts| {
+            if let Some(node) = facts.network.nodes.get_mut(node as usize) {
+                node.is_expected = true;
+            }
+        });
     }
 
     /// An honest node was added to the run, with the next index.
     pub fn add_node(&mut self) {
-        self.facts.add_node();
+        self.facts.update(RunFacts::add_node);
         for check in &mut self.checks {
             check.add_node();
         }
@@ -106,20 +108,22 @@ impl ExpectationChecker {
 
     /// A transfer of the preset's traffic is due.
     pub fn on_transfer_due(&mut self, is_running: bool) {
-        self.facts.transfers.on_due(is_running, &mut self.facts.planned_transfers);
+        self.facts.update(|facts| facts.transfers.on_due(is_running, &mut facts.planned_transfers));
     }
 
     /// A message of the preset's traffic is due.
     pub fn on_message_due(&mut self, is_running: bool) {
-        let (planned, missing) = &mut self.facts.planned_messages;
-        *planned += 1;
-        *missing += u64::from(!is_running);
+        self.facts.update(|facts| {
+            let (planned, missing) = &mut facts.planned_messages;
+            *planned += 1;
+            *missing += u64::from(!is_running);
+        });
     }
 
     /// A node ended without reporting it in an event.
     pub fn on_node_down(&mut self, at: Duration, node: u32) {
         self.advance(at);
-        self.facts.set_down(node);
+        self.facts.update(|facts| facts.set_down(node));
         for check in &mut self.checks {
             check.on_node_down(node, self.now, &self.facts);
         }
@@ -132,7 +136,7 @@ impl ExpectationChecker {
 
     /// Records the faults of the run, for its report, when it has ended.
     pub fn set_faults(&mut self, faults: Vec<PastFault>) {
-        self.facts.faults = faults;
+        self.facts.update(|facts| facts.faults.clone_from(&faults));
         if self.measure_from.is_some() {
             // The run was too short to measure anything.
             self.end_warm_up();
@@ -141,7 +145,7 @@ impl ExpectationChecker {
 
     /// Records the current resident memory in bytes.
     pub fn set_memory(&mut self, bytes: u64) {
-        self.facts.memory = self.facts.memory.max(bytes);
+        self.facts.update(|facts| facts.memory = facts.memory.max(bytes));
         self.update(&What::Memory);
     }
 
@@ -155,7 +159,7 @@ impl ExpectationChecker {
             check.advance(self.now, now, &self.facts);
         }
         self.now = now;
-        self.facts.fee_waits.now = self.facts.start + now;
+        self.facts.update(|facts| facts.fee_waits.now = facts.start + now);
     }
 
     /// All events up to and including `now` have been processed: evaluates deadlines at `now`, before the timeline acts at the

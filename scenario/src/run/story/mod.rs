@@ -42,6 +42,13 @@ pub(super) struct RunView<'a> {
     pub faults_so_far: usize,
 }
 
+impl RunView<'_> {
+    /// The run with [the facts on screen](RunFacts::on_screen), on which no entry or claim may depend.
+    fn on_screen(self) -> Self {
+        Self { facts: self.facts.on_screen(), ..self }
+    }
+}
+
 /// An entry that occurs now.
 pub(super) struct Cue {
     pub fault: Option<TimedFault>,
@@ -330,18 +337,27 @@ impl Story {
     /// The stage with the figures of this moment, if anything on it has changed.
     pub(super) fn new_stage(&mut self, run: RunView<'_>) -> Option<Stage> {
         let steps_left = self.awaited_steps() + self.queue.iter().filter(|queued| queued.role != Role::Aside).count();
+        let run = run.on_screen();
         self.staging.as_mut()?.update(steps_left as u32, self.observer.scope(run), run)
     }
 
     /// The headline, if its values have changed.
     pub(super) fn new_headline(&mut self, run: RunView<'_>) -> Option<String> {
-        let text = Values::default().fill(self.headline.as_ref()?, &self.observer.scope(run), run.names);
+        let headline = self.headline.as_ref()?;
+        // A sentence such as "mallory has {adversary_power}" would be false with another attacker's share in it.
+        let run = if names_adversaries(headline) { run } else { run.on_screen() };
+
+        let text = Values::default().fill(headline, &self.observer.scope(run), run.names);
         if text == self.shown {
             return None;
         }
         self.shown.clone_from(&text);
         Some(text)
     }
+}
+
+fn names_adversaries(text: &str) -> bool {
+    named_in(text).iter().any(|variable| matches!(variable, Variable::Measure(measure) if measure.is_about_adversaries()))
 }
 
 /// What the note and the claims of an entry name.

@@ -1,6 +1,7 @@
 //! Attackers that are asked for blocks, and what people are told about those that a preset doesn't list.
 
 use super::*;
+use crate::preset::{Stage, StageFigure};
 use crate::run::NodeAction;
 use crate::state::model::Misconduct;
 use rumormill_node::proto::Command;
@@ -108,4 +109,87 @@ fn any_attacker_obeys_a_request_for_two_blocks() {
         }
     }
     assert!(disobedient.is_empty(), "{disobedient:#?}");
+}
+
+/// n0 has most of the hash power, and keeps its blocks secret from 10 s until at least 70 s. Like a user's attacker, it is no adversary
+/// of the preset.
+fn unlisted_attack(headline: &str, seconds: u32) -> String {
+    format!(
+        r#"
+seed = 1
+engine = "simulation"
+duration = "{seconds}s"
+headline = "{headline}"
+stage = [{{ panel = "figures", show = ["height", "propagation", "adversary-power"] }}]
+topology.kind = "mesh"
+links.latency = "20ms"
+timeline = [{{ at = "10s", fault = {{ double_spend = "n0", victim = "n1", wait = "60s" }} }}]
+expect = [{{ what = "height", at_least = 1 }}]
+
+[nodes]
+mining = {{ nodes = "all", block_time = "2s", tries_per_second = 20 }}
+group = [{{ name = "strong", count = 1, hash_power = "75%" }}, {{ name = "weak", count = 3 }}]
+"#
+    )
+}
+
+fn last_stage(run: &Run) -> Stage {
+    let controls = run.observer.controls.lock().unwrap();
+    let stage = |control: &RunEvent| if let RunEvent::Stage { stage } = control { Some(stage.clone()) } else { None };
+    controls.iter().rev().find_map(stage).unwrap()
+}
+
+fn last_headline(run: &Run) -> String {
+    let controls = run.observer.controls.lock().unwrap();
+    let text = |control: &RunEvent| if let RunEvent::Headline { text } = control { Some(text.clone()) } else { None };
+    controls.iter().rev().find_map(text).unwrap()
+}
+
+#[test]
+fn stage_and_headline_leave_out_the_secret_branch_of_an_unlisted_attacker() {
+    let run = simulate(&unlisted_attack("Height {height}", 60), 1, Speed::FULL, Vec::new());
+    let heights: Vec<u64> = run.checker.facts().heights().collect();
+    let public = heights[VICTIM as usize];
+    assert!(heights[ATTACKER as usize] > public + 5, "{heights:?}");
+
+    let stage = last_stage(&run);
+    let number = |figure| stage.numbers.get(&figure).copied();
+    assert_eq!(number(StageFigure::Height), Some(public));
+    assert!(number(StageFigure::AdversaryPower) > Some(700_000));
+    assert_eq!(last_headline(&run), format!("Height {public}"));
+}
+
+#[test]
+fn headline_about_the_adversaries_of_a_preset_leaves_out_an_unlisted_attacker() {
+    let run = simulate(&unlisted_attack("Listed: {adversaries}", 30), 1, Speed::FULL, Vec::new());
+    assert_eq!(last_headline(&run), "Listed: 0 nodes");
+}
+
+#[test]
+fn summary_does_not_time_the_secret_blocks_of_an_unlisted_attacker_but_the_report_does() {
+    let text = unlisted_attack("Attack", 90);
+    let run = simulate(&text, 1, Speed::FULL, Vec::new());
+    let preset = Preset::parse("small", &text).unwrap();
+    let report = Report { preset: &preset, plan: &Plan::new(&preset), outcome: &run.outcome, facts: run.checker.facts() };
+
+    for summary in [report.summary(run.outcome.elapsed), report.account(run.outcome.elapsed)] {
+        assert!(summary.contains("1 of 1 double spend succeeded"), "{summary}");
+        assert!(summary.contains("reached all the honest nodes in a median of 20 ms"), "{summary}");
+    }
+
+    let figures = report.data().figures;
+    assert!(figures.blocks.all_us > Some(1_000_000), "{:?}", figures.blocks);
+    assert_eq!(figures.adversary_share, None);
+}
+
+#[test]
+fn summary_in_the_middle_of_a_race_has_the_honest_nodes_agree() {
+    let text = unlisted_attack("Attack", 60);
+    let run = simulate(&text, 1, Speed::FULL, Vec::new());
+    let preset = Preset::parse("small", &text).unwrap();
+    let report = Report { preset: &preset, plan: &Plan::new(&preset), outcome: &run.outcome, facts: run.checker.facts() };
+
+    let summary = report.summary(run.outcome.elapsed);
+    assert!(summary.contains("Final state: all 3 nodes"), "{summary}");
+    assert!(!run.outcome.nodes_agree());
 }
