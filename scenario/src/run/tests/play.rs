@@ -5,6 +5,7 @@ use crate::preset::{DoubleSpend, Fault, Plan, Preset};
 use crate::recording::{Player, Reader};
 use crate::run::save::MAX_NAME;
 use crate::run::{CommandRequest, LiveSimulation, Readers, RunSettings, Scenario, SocketBackend};
+use crate::state::diagnosis::block_time;
 use crate::state::model::{LogLevel, Misconduct, Node, PaymentStatus, RunCommand, Snapshot, UserCommand};
 use rumormill_node::net::Workers;
 use rumormill_node::proto::{Event, ProtocolFactories};
@@ -276,6 +277,31 @@ fn double_spend_ends_when_it_is_undone_or_its_attacker_dies() {
         game.within(10, is_whole);
         assert!(!has_reversal(&game.now));
     }
+}
+
+#[test]
+fn secret_blocks_are_timed_from_their_publication() {
+    let mut game = Game::after(20);
+    let attempt = DoubleSpend { wait: 6 * SECOND, ..DoubleSpend::against(2) };
+    game.send(RunCommand::DoubleSpend { attacker: 3, attempt, share: 750_000 });
+    game.within(60, has_reversal);
+    game.within(10, is_whole);
+
+    let slowest = game.now.relays.iter().map(|relay| relay.took).max().unwrap();
+    assert!(slowest < 2 * SECOND, "{slowest:?}");
+}
+
+#[test]
+fn secret_blocks_do_not_set_the_pace_of_the_chain() {
+    let mut game = Game::after(40);
+    let attempt = DoubleSpend { confirmations: 20, ..DoubleSpend::against(2) };
+    let pace = block_time(&game.now, None);
+    game.send(RunCommand::DoubleSpend { attacker: 3, attempt, share: 750_000 });
+    game.inject(Fault::Mine { blocks: 5, node: 3 });
+
+    game.within(1, |now| now.nodes[3].height >= now.nodes[2].height + 5);
+    assert!(pace.is_some());
+    assert_eq!(block_time(&game.now, None), pace);
 }
 
 #[test]

@@ -36,7 +36,8 @@ pub fn block_time(snapshot: &Snapshot, branch: Option<u8>) -> Option<Duration> {
 
 fn is_followed(block: &ChainBlock, branch: Option<u8>) -> bool {
     match block.place {
-        BlockPlace::Shared => true,
+        // A secret block has no rival yet, but it isn't shared.
+        BlockPlace::Shared => !block.is_secret,
         BlockPlace::Branch(number) => number == branch.unwrap_or(0),
         BlockPlace::Stale => false,
     }

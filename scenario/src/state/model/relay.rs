@@ -8,7 +8,7 @@ use strum::{IntoStaticStr, VariantArray};
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Relay {
-    /// When it was first seen.
+    /// When it was first seen, or when a double spender published it.
     pub at: Duration,
     pub kind: RelayKind,
     /// Short id; empty if there is none.

@@ -12,7 +12,7 @@ use crate::state::topics::peers::Connections;
 use crate::state::topics::sync::{SyncState, is_history};
 use crate::state::topics::time::RunTime;
 use rumormill_node::chain::NodeId;
-use rumormill_node::proto::{ConnectionId, DropReason, Event};
+use rumormill_node::proto::{ConnectionId, DoubleSpendStage, DropReason, Event};
 use rumormill_node::small_map::SmallMap;
 use rumormill_node::util::RecentIds;
 use serde::{Deserialize, Serialize};
@@ -88,6 +88,7 @@ impl Relays {
                 let block = Item::Block { id: *id, height: *height, miner: NodeId(miner.0) };
                 self.add_arrival(block, arrival(Source::of_peer(*peer, context.names)));
             }
+            Event::DoubleSpend { stage: DoubleSpendStage::Published, secret, .. } => self.publish_branch(context, *secret),
             Event::TransactionAccepted { id, from } => {
                 self.add_arrival(Item::Transaction(*id), arrival(source(*from, connections, context.names)));
             }
@@ -105,6 +106,18 @@ impl Relays {
                 trace.add_drop(DropReason::Invalid);
             }
             _ => {}
+        }
+    }
+
+    /// A node publishes the last blocks that it has mined. The time for which it kept them secret says nothing about the network.
+    fn publish_branch(&mut self, context: &Context<'_>, length: u64) {
+        let entries = self.lists[list_of(RelayKind::Block)].iter_mut().rev();
+        let own = entries.filter_map(|entry| match entry {
+            Entry::Trace(trace) if trace.is_mined_by(context.id) => Some(trace),
+            _ => None,
+        });
+        for trace in own.take(usize::try_from(length).unwrap_or(usize::MAX)) {
+            trace.begin_again(context.at);
         }
     }
 

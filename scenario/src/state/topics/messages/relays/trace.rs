@@ -81,7 +81,7 @@ pub(super) struct Trace {
     note: String,
     /// Whom a rumor claims to come from. Its text is the note.
     pub rumor_origin: Option<NodeId>,
-    /// The time of the first arrival.
+    /// The time of the first arrival, or when a double spender published the block.
     at: RunTime,
     /// All nodes that have the item, each with its source.
     arrivals: BTreeMap<u32, Source>,
@@ -130,6 +130,17 @@ impl Trace {
 
     pub(super) fn is_of(&self, id: &[u8; 32]) -> bool {
         self.key == id_prefix(id)
+    }
+
+    pub(super) fn is_mined_by(&self, node: NodeId) -> bool {
+        self.miner == Some(node)
+    }
+
+    /// Counts the times from now on, unless the item has left its first node. The events of several processes do not come in order.
+    pub(super) fn begin_again(&mut self, at: RunTime) {
+        if self.arrivals.len() == 1 {
+            self.at = at;
+        }
     }
 
     pub(super) fn set_rumor(&mut self, origin: NodeId, text: &str) {
