@@ -15,6 +15,8 @@ const HASH_POWER: u32 = 300_000;
 const ATTACK_POWER: u32 = 750_000;
 /// How many blocks behind that attacker gives up. With that power, one in 2,000 ever falls so far behind.
 const GIVE_UP: u32 = 6;
+/// How long that attacker leaves its payment confirmed, so that an audience sees the victim get paid. Its lead only grows meanwhile.
+const PAID_TIME: Duration = Duration::from_secs(6);
 
 /// Seconds that a newcomer's download should take.
 const DOWNLOAD_SECONDS: u64 = 8;
@@ -77,7 +79,7 @@ fn recent_blocks(snapshot: &Snapshot) -> u64 {
 
 fn double_spend(ui: &UiState, victim: u32) -> Outcome {
     let Some(attacker) = ui.selected_node() else { return Outcome::Nothing };
-    let attempt = DoubleSpend { give_up: GIVE_UP, ..DoubleSpend::against(victim) };
+    let attempt = DoubleSpend { wait: PAID_TIME, give_up: GIVE_UP, ..DoubleSpend::against(victim) };
     if attacker.is_running() && attacker.balance <= attempt.amount {
         let [balance, amount] = [attacker.balance, attempt.amount].map(format::coins);
         return Outcome::Rejected(format!("{} has {balance} coins, and needs more than {amount}: pay it first", attacker.name));

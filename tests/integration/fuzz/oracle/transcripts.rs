@@ -137,7 +137,7 @@ fn actions_in_the_readme() {
 fn further_actions() {
     act("kill-and-undo", &[("Kill", 10), ("Undo", 20)]);
     act("pause", &[("Pause", 45)]);
-    act("double-spend", &[("Double-spend", 60)]);
+    act("double-spend", &[("Double-spend", 70)]);
 }
 
 #[test]

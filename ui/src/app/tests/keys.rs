@@ -333,7 +333,7 @@ fn check_run_key(app: &mut App, action: Action) {
         }
         Action::DoubleSpend => {
             assert_eq!(act(app, action), None, "it opens a pop-up");
-            let attempt = DoubleSpend { give_up: 6, ..DoubleSpend::against(1) };
+            let attempt = DoubleSpend { wait: Duration::from_secs(6), give_up: 6, ..DoubleSpend::against(1) };
             let attack = HostCommand::Fault(FaultRequest::DoubleSpend { attacker: 0, attempt, share: Some(750_000) });
             assert_eq!(act(app, Action::Confirm), Some(attack));
         }
