@@ -1,4 +1,5 @@
-//! Deduces the host where nobody has declared it: in a recording, and for a program that passes on only a [`Snapshot`].
+//! Deduces the host where nobody has declared it: in a recording, and in the released functions that take only a [`Snapshot`].
+//! The diagnosis is among them.
 
 use crate::state::model::{Host, HostKind, RunKind, Snapshot};
 
@@ -8,8 +9,8 @@ impl Host {
         let kind = match snapshot.kind {
             _ if snapshot.ranking.is_some() => HostKind::Class,
             RunKind::Node => HostKind::Node,
-            _ if snapshot.seed.is_some() || snapshot.controls.faults => HostKind::Cluster,
             RunKind::Watch => HostKind::Watch,
+            RunKind::Experiment if snapshot.seed.is_some() || snapshot.controls.faults => HostKind::Cluster,
             // The first releases recorded a single node as an experiment.
             RunKind::Experiment => HostKind::Node,
         };

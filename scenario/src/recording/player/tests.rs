@@ -311,7 +311,7 @@ fn commands_control_speed_pause_and_steps() {
     player.measure(SECOND, Load::default());
     assert_eq!(player.snapshot().clock.measured_percent, Some(10), "the seek does not count");
     player.handle(&UserCommand::ClearFaults).unwrap();
-    assert!(player.snapshot().notice.as_ref().unwrap().1.contains("recording"));
+    assert!(player.snapshot().notice.as_ref().unwrap().1.contains("a replay cannot be changed"));
     // A seek is limited to the end.
     player.handle(&UserCommand::Seek(Duration::MAX)).unwrap();
     player.seek(Duration::MAX).unwrap();

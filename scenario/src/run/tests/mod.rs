@@ -569,7 +569,7 @@ fn preset_runs_on_real_sockets() {
     let run = run(&mut backend, &plan, Speed::REAL, commands);
     assert_eq!(counts(&run.outcome), (3, 0, 0), "{:?}", run.outcome);
     assert_eq!(run.outcome.trace_hash, None);
-    assert!(run.observer.notices()[2].starts_with("only virtual time"));
+    assert!(run.observer.notices()[2].starts_with("only with --engine simulation"));
     // n0 was killed manually, n2 by the timeline.
     let is_start = |event: &&NodeEvent| matches!(event.event, Event::Started { .. });
     let starts = |node| run.events.iter().filter(is_start).filter(|event| event.node == node).count();

@@ -391,7 +391,7 @@ fn undo_takes_back_changes_and_faults_in_reverse_order() {
         "undid the last change: link n0 and n4",
         "undid fault #1: kill n6",
         "undid the last change: n1 gets 50% of the hash power",
-        "no fault is active: there is nothing to undo",
+        "there is nothing to undo",
     ];
     assert_eq!(answers, expected);
     assert_eq!(game.speeds(), before);

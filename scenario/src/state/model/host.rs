@@ -200,7 +200,7 @@ impl Host {
             Capability::ClusterFaults | Capability::Misbehavior if is_class => {
                 "only in a cluster: members of a class run on other machines"
             }
-            Capability::Misbehavior if self.is_public => "only on lab chains, and this node has --profile public",
+            Capability::Misbehavior if self.is_public => "only for lab chains, and this node has --profile public",
             Capability::ClusterFaults => "only in a cluster",
             Capability::NetworkFaults => "only in a cluster or a class (watch --listen)",
             Capability::Faults | Capability::OwnFaults | Capability::Misbehavior => {

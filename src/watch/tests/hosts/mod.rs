@@ -8,7 +8,7 @@ use rumormill_node::chain::NodeId;
 use rumormill_scenario::preset::{DoubleSpend, Fault};
 use rumormill_scenario::state::model::{
     Capability, ClassTopology, ClockMode, FaultRequest, Host, HostCommand, Misconduct, Node, NodeRequest, PlaybackRequest,
-    Refusal, RelayKind, RunRequest, Snapshot, UndoTarget,
+    Refusal, RelayKind, RunRequest, Snapshot, UndoTarget, answer_text,
 };
 use rumormill_scenario::values::{LinkChange, Selection};
 use std::net::TcpListener;
@@ -90,7 +90,8 @@ fn node_rows(silent: &str) -> Vec<Row> {
             .then(|run| n0(run).blocks_mined >= 2 && n0(run).balance > 0),
         Row::of_node(pay(250), "n0 pays 2.50 coins to bob").then(|run| run.payments.iter().any(|it| it.transfer.amount == 250)),
         Row::of_node(pay(u64::MAX / 2), "n0: "),
-        Row::of_node(NodeRequest::Publish, "n0 publishes a message of 1 KiB").then(|run| has_message(run, "1.0 KiB")),
+        Row::of_node(NodeRequest::Publish, "n0 publishes a message of 1 KiB")
+            .then(|run| run.logs.iter().any(|line| line.text.contains("1,024 bytes"))),
         Row::of_node(NodeRequest::Rumor { text: "0xab".to_owned() }, "n0 spreads your rumor")
             .then(|run| has_message(run, "0xab")),
         Row::of_node(NodeRequest::Connect { address: "nowhere".to_owned() }, "\"nowhere\": "),
@@ -175,7 +176,7 @@ async fn check_table(kind: Kind) {
         let is_unsupported = matches!(answer, Some(Err(Refusal::Unsupported(_))));
 
         if row.takers.contains(&kind) {
-            let text = answer.as_ref().map(rumormill_scenario::state::model::answer_text).unwrap_or_default();
+            let text = answer.as_ref().map(answer_text).unwrap_or_default();
             assert!(text.starts_with(&row.answer), "{context}");
             assert!(!is_unsupported, "{context}");
             assert!(host.can(row.needs), "not offered: {context}");

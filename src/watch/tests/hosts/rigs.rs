@@ -36,7 +36,7 @@ const PRESET: &str = "
     about = ''
     seed = 1
     engine = 'simulation'
-    nodes = { count = 2, mining = { nodes = 'n0', tries_per_second = 500 } }
+    nodes = { count = 2, mining = { nodes = 'n0', block_time = '10s', tries_per_second = 500 } }
     topology.kind = 'mesh'";
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

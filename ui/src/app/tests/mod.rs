@@ -517,7 +517,7 @@ fn keys_that_do_not_work_say_why() {
     let snapshot =
         Snapshot { controls: Abilities { peers: true, ..Abilities::default() }, ..snapshots::cluster(5, snapshots::TICK) };
     let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, snapshot);
-    for (key, reason) in [("x", "kill: only in a cluster or a class"), ("R", "ranking: only in a class")] {
+    for (key, reason) in [("x", "kill: only in a cluster"), ("R", "ranking: only in a class")] {
         assert_eq!(press(&mut app, key), None);
         let page = text(&drawn(&mut app, 80, 24));
         assert!(page.contains(reason), "{page}");

@@ -128,7 +128,7 @@ fn dashboard_believes_its_host() {
 
     let mut app = showing(run);
     press(&mut app, "f");
-    assert_shows(&mut app, &["your node", "Go offline", "Start mining"]);
+    assert_shows(&mut app, &["your node", "Go offline", "Stop mining"]);
     assert_lacks(&mut app, "Kill");
 }
 
