@@ -255,7 +255,7 @@ impl PopUp {
                 let address = Field::new("address", Unit::Text, None);
                 ("An address such as 127.0.0.1:8081, a port, or the name of a known node", Some(address))
             }
-            HostCommand::Node(_, NodeRequest::Forget { address, .. }) => {
+            HostCommand::Node(_, NodeRequest::Forget { address }) => {
                 let address = Field { line: InputLine::new(address), ..Field::new("address", Unit::Text, None) };
                 ("It is not dialed again; an open connection stays", Some(address))
             }
@@ -420,9 +420,8 @@ impl PopUp {
                 *share = self.number("hash power").map(|percent| percent as u32 * PARTS_PER_PERCENT);
                 attempt.confirmations = self.number("victim waits")? as u32;
             }
-            HostCommand::Node(_, NodeRequest::Rumor { text, .. }) => self.text("text").trim().clone_into(text),
-            HostCommand::Node(_, NodeRequest::Connect { address, .. })
-            | HostCommand::Node(_, NodeRequest::Forget { address, .. }) => {
+            HostCommand::Node(_, NodeRequest::Rumor { text }) => self.text("text").trim().clone_into(text),
+            HostCommand::Node(_, NodeRequest::Connect { address } | NodeRequest::Forget { address }) => {
                 *address = self.fields.first().map(Field::text).unwrap_or_default()
             }
             _ => {}

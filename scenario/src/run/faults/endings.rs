@@ -159,6 +159,7 @@ impl FaultScheduler {
             Effect::Added(node) => {
                 self.begin_manual(at, TimedFault { kind: Fault::Remove(node.into()), duration: None });
             }
+            // Faults that keep the node down are undone first. One that has crashed keeps its ban until that ends.
             Effect::Ban { node, peer } => self.actions.push(Action::Control(node, NodeAction::Command(Command::Unban(peer)))),
         }
     }

@@ -258,7 +258,7 @@ impl Rig<'_> {
     pub(super) async fn pass_time(&mut self) {
         match &mut self.inner {
             Inner::Cluster(run) => advance(run, STEP),
-            Inner::Browser(_, simulation) => _ = simulation.run_for(STEP),
+            Inner::Browser(_, simulation) => simulation.run_for(STEP),
             _ => tokio::time::sleep(STEP).await,
         }
     }

@@ -31,7 +31,7 @@ fn submit(popup: &PopUp, view: &mut dyn View, ui: &UiState) -> Result<Outcome, M
         return payment::submit(popup, ui);
     }
     if let Some(command) = popup.command() {
-        if let HostCommand::Node(_, NodeRequest::Rumor { text, .. }) = &command {
+        if let HostCommand::Node(_, NodeRequest::Rumor { text }) = &command {
             rumor::check_length(text).map_err(|text| Mistake { field: None, text })?;
         }
         return Ok(Outcome::Send(command));

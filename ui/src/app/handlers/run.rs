@@ -30,8 +30,7 @@ pub(crate) fn perform(action: Action, view: &dyn View, ui: &UiState) -> Outcome 
 
 /// Replaces what the user has typed for an address by the one that it stands for, if the dashboard knows it.
 pub(crate) fn with_known_address(mut command: HostCommand, ui: &UiState) -> HostCommand {
-    if let HostCommand::Node(_, NodeRequest::Connect { address, .. }) | HostCommand::Node(_, NodeRequest::Forget { address, .. }) =
-        &mut command
+    if let HostCommand::Node(_, NodeRequest::Connect { address } | NodeRequest::Forget { address }) = &mut command
         && let Some(known) = find_address(address, ui)
     {
         *address = known;
@@ -42,10 +41,7 @@ pub(crate) fn with_known_address(mut command: HostCommand, ui: &UiState) -> Host
 /// Whether a command is what nodes are marked for.
 pub(crate) const fn uses_up_marks(command: &HostCommand) -> bool {
     let HostCommand::Fault(FaultRequest::Inject(fault)) = command else {
-        return matches!(
-            command,
-            HostCommand::Fault(FaultRequest::Add { .. }) | HostCommand::Fault(FaultRequest::DoubleSpend { .. })
-        );
+        return matches!(command, HostCommand::Fault(FaultRequest::Add { .. } | FaultRequest::DoubleSpend { .. }));
     };
     matches!(fault.kind, Fault::Connect { .. } | Fault::Unlink { .. } | Fault::Partition { .. })
 }

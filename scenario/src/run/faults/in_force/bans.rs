@@ -17,7 +17,7 @@ use std::time::Duration;
 const STORED_PRECISION: Duration = Duration::from_secs(1);
 
 impl InForce {
-    /// Adds a ban that a node has just been told to set. Returns what [`Self::add_change`] does.
+    /// Adds a ban that a node has just been told to set. Returns the change that has made room for it, if any.
     pub(in crate::run::faults) fn add_ban(&mut self, at: Duration, node: u32, peer: NodeId, text: &str) -> Option<Entry> {
         // The node replaces any earlier ban.
         self.remove(&mut |entry| entry.banned_by(node) == Some(peer));

@@ -9,8 +9,7 @@ use std::mem::discriminant;
 impl InForce {
     /// The latest fault, or change of the user's. A newcomer's slow start is undone together with the node.
     pub(in crate::run::faults) fn next_undo(&self) -> Option<&Entry> {
-        let is_slow_start = |entry: &Entry| matches!(entry.ending, Ending::CatchUp(_));
-        self.iter().rfind(|entry| (entry.is_users || entry.number.is_some()) && !is_slow_start(entry))
+        self.iter().rfind(|entry| (entry.is_users || entry.number.is_some()) && !entry.is_slow_start())
     }
 
     /// Removes what the user wants to undo, and returns it.
@@ -83,6 +82,11 @@ pub(in crate::run::faults) fn describe_undo(ended: &[Entry]) -> Receipt {
 }
 
 impl Entry {
+    /// No other fault of a preset's kind waits for something besides its time.
+    fn is_slow_start(&self) -> bool {
+        self.fault().is_some() && self.ending != Ending::Nothing
+    }
+
     /// The entry as the footer and the menu offer it.
     pub(in crate::run::faults) fn undoable(&self, names: &NameTable) -> Undoable {
         let name = match &self.effect {

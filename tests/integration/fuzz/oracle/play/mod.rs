@@ -187,6 +187,25 @@ fn undo_passes_over_a_message_and_does_what_the_footer_says() {
     });
 }
 
+#[test]
+fn undo_lifts_a_ban_and_removes_a_newcomer_as_the_footer_says() {
+    play(6, (80, 24), |table| {
+        let untouched = setup(table);
+        table.type_in("A").unwrap().unwrap();
+        table.type_in(":ban n1 1h\n").unwrap().unwrap();
+        table.pass(Duration::from_secs(2));
+        assert_ne!(setup(table), untouched);
+
+        for offer in ["u undo ban", "u undo add n8"] {
+            table.assert_shows(offer);
+            undo_offered(table);
+        }
+        table.pass(Duration::from_secs(60));
+        assert_eq!(setup(table), untouched);
+        assert!(table.shown.faults.is_empty());
+    });
+}
+
 /// Chooses any entry for any node, and accepts the defaults.
 fn act_at_random(table: &mut Table<'_>, rng: &mut ChaCha8Rng) {
     if rng.random_ratio(2, 3) {
