@@ -118,7 +118,7 @@ impl<'a> Arguments<'a> {
             Some(text) if text.contains(':') || text.starts_with('n') || text.parse::<u16>().is_ok() => Ok(text.to_owned()),
             Some(text) if find_address(text, self.ui).is_some() => Ok(text.to_owned()),
             Some(text) => Err(format!("{text} has no port: write an address such as 127.0.0.1:8081")),
-            None => Err(format!("{command} needs an address, as in {command} n0 127.0.0.1:8081")),
+            None => Err(format!("{command} needs an address, as in {command} 127.0.0.1:8081")),
         }
     }
 

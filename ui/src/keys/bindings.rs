@@ -82,9 +82,9 @@ const fn text(action: Action, name: &'static str, keys: &'static [Key]) -> KeyBi
     bind(action, name, keys).scope(Scope::Text)
 }
 
-/// A key of the Peers view that the first page of a single node has too.
-const fn single(action: Action, name: &'static str, keys: &'static [Key]) -> KeyBinding {
-    hint(action, name, keys).views(&[ViewId::Node]).requires(Requires::SingleNode)
+/// A key of the Peers view that the Node view has too.
+const fn node_peer(action: Action, name: &'static str, keys: &'static [Key]) -> KeyBinding {
+    bind(action, name, keys).views(&[ViewId::Node]).needs(Capability::NodeRequests)
 }
 
 impl KeyBinding {
@@ -289,12 +289,12 @@ static TABLE: &[KeyBinding] = &[
         "Ban the peer",
         "Watch it move to the end of the list. It can't reconnect until the ban is over.",
     ),
-    bind(Action::Connect, "connect", &[ch('a')])
-        .views(&[ViewId::Node])
-        .needs(Capability::NodeRequests)
-        .help("Connects the shown node to an address")
-        .menu(Peer, "Connect to an address", "Watch the new peer appear in the list."),
-    single(Action::Ban, "ban", &[ch('B')]).help("Bans a single node's selected peer").menu(
+    node_peer(Action::Connect, "connect", &[ch('a')]).help("Connects the shown node to an address").menu(
+        Peer,
+        "Connect to an address",
+        "Watch the new peer appear in the list.",
+    ),
+    node_peer(Action::Ban, "ban", &[ch('B')]).help("Bans the shown node's selected peer").menu(
         Peer,
         "Ban the peer",
         "Watch it move to the end of the list. It can't reconnect until the ban is over.",
@@ -304,7 +304,7 @@ static TABLE: &[KeyBinding] = &[
         "Lift a ban",
         "Watch the peer reconnect, with a fresh reputation.",
     ),
-    single(Action::Unban, "unban", &[ch('n')]).help("Lifts a ban of a single node").menu(
+    node_peer(Action::Unban, "unban", &[ch('n')]).help("Lifts a ban of the shown node").menu(
         Peer,
         "Lift a ban",
         "Watch the peer reconnect, with a fresh reputation.",

@@ -25,8 +25,6 @@ pub(crate) enum Requires {
     Nothing,
     /// A host with this capability.
     Can(Capability),
-    /// A host that takes requests, and was asked to show one node.
-    SingleNode,
     Live,
     /// A class, live or in a replay.
     Class,
@@ -43,7 +41,6 @@ impl Requires {
         match self {
             Self::Nothing => true,
             Self::Can(capability) => host.can(capability),
-            Self::SingleNode => host.can(Capability::NodeRequests) && host.is_single(1),
             Self::Live => !host.is_replay,
             Self::Class => host.kind == HostKind::Class,
             Self::Watch => host.kind == HostKind::Watch,
@@ -58,8 +55,6 @@ impl Requires {
         match self {
             Self::Nothing => "",
             Self::Can(capability) => host.reason(capability),
-            Self::SingleNode if host.is_replay => host.reason(Capability::NodeRequests),
-            Self::SingleNode => "only in Peers",
             Self::Live => "not in a replay",
             Self::Class => "only in a class (watch --listen)",
             Self::Watch => "only in `rumormill watch`",

@@ -68,10 +68,14 @@ fn suits_selection(action: Action, group: Group, ui: &UiState) -> bool {
     match action {
         Action::ToggleLink => other_marked(ui).is_some(),
         Action::Ban => ui.peer.is_some() && !is_peer_banned(ui),
-        Action::Disconnect => ui.peer.is_some(),
+        Action::Disconnect => is_peer_connected(ui),
         Action::Forget => ui.selected_node().is_some_and(|node| !node.absent_peers.is_empty()),
         _ => true,
     }
+}
+
+fn is_peer_connected(ui: &UiState) -> bool {
+    ui.selected_node().is_some_and(|node| node.peers.iter().any(|peer| ui.peer.as_ref() == Some(&peer.id)))
 }
 
 fn is_peer_banned(ui: &UiState) -> bool {
@@ -244,7 +248,7 @@ fn title(ui: &UiState) -> String {
         return format!("What should happen to the link {name}-{}?", snapshot.node_name(other));
     }
 
-    let shows_peer = ui.view() == ViewId::Peers || ui.is_single();
+    let shows_peer = matches!(ui.view(), ViewId::Peers | ViewId::Node);
     let rows = ui.selected_node().filter(|_| shows_peer).map(PeerRow::all).unwrap_or_default();
     match rows.iter().find(|row| ui.peer.as_deref() == Some(row.key())) {
         Some(peer) => format!("What should {name} do? Its selected peer is {}", peer.name()),

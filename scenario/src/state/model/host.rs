@@ -40,7 +40,7 @@ pub enum HostKind {
     Watch,
 }
 
-/// Something that only some hosts can do.
+/// An action that only some hosts can carry out.
 #[doc(hidden)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Capability {
@@ -76,9 +76,9 @@ pub enum Capability {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum CommandSet {
     All,
-    /// Those that a [`RunCommand`](super::RunCommand) can express.
+    /// The commands that a [`RunCommand`](super::RunCommand) can express.
     Extended,
-    /// Those that a [`UserCommand`](super::UserCommand) can express.
+    /// The commands that a [`UserCommand`](super::UserCommand) can express.
     Basic,
 }
 

@@ -115,6 +115,10 @@ fn first_view_offers_to_lift_the_ban_that_it_has_set() {
     assert_shows(&mut app, &["Lift a ban"]);
     assert_lacks(&mut app, "Ban the peer");
 
+    press(&mut app, "f3f");
+    assert_lacks(&mut app, "Disconnect the peer");
+    press(&mut app, "f2");
+
     let unban = NodeRequest::Unban { id: id(1).to_string(), name: ":8001".to_owned() };
     assert_eq!(press(&mut app, "n"), Some(HostCommand::Node(0, unban)));
 }
