@@ -88,7 +88,7 @@ fn advance(run: &mut LiveSimulation, by: Duration) {
 /// What a [`Rig`] borrows.
 pub(super) struct Parts {
     kind: Kind,
-    /// Those of n0.
+    /// Where the events of n0 go.
     outputs: Arc<Outputs>,
     node: Option<Node>,
     changes: Cell<Option<UnboundedReceiver<NodeEvent>>>,

@@ -76,7 +76,7 @@ pub(super) enum Ending {
     Race {
         has_begun: bool,
     },
-    /// That has happened, so the next tick ends the entry.
+    /// The awaited event has happened, so the next tick ends the entry.
     Reached,
 }
 
