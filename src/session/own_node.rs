@@ -17,6 +17,8 @@ pub(crate) async fn execute(request: &NodeRequest, node: &NodeClient, name: &str
 struct OwnNode<'a>(&'a NodeClient);
 
 impl NodeAccess for OwnNode<'_> {
+    const RESOLVES_NAMES: bool = true;
+
     async fn send(&mut self, command: Command) -> Result<Option<Hash256>, String> {
         self.0.originate(command).await.map_err(|error| error.to_string())
     }

@@ -112,6 +112,8 @@ impl RpcNode<'_> {
 }
 
 impl NodeAccess for RpcNode<'_> {
+    const RESOLVES_NAMES: bool = true;
+
     async fn send(&mut self, command: Command) -> Result<Option<Hash256>, String> {
         self.call(command).await.map_err(|error| error.to_string())
     }

@@ -3,7 +3,7 @@
 use super::commands::{RunCommand, UserCommand};
 use crate::preset::EngineKind;
 use crate::recording::{Player, RecordingError};
-use crate::run::node_requests::{NO_HOST_NAMES, Step};
+use crate::run::node_requests::Step;
 use crate::run::{CommandRequest, LiveSimulation};
 use crate::state::model::{Abilities, Answer, Host, HostCommand, Refusal, UndoTarget};
 use rumormill_node::proto::Command;
@@ -97,8 +97,7 @@ pub struct NodeCommand {
 /// A message for the user, if an address or id is invalid.
 pub fn node_command(command: &UserCommand, address: impl Fn(u32) -> Option<SocketAddr>) -> Option<Result<NodeCommand, String>> {
     let HostCommand::Node(node, request) = command.clone().into() else { return None };
-    Some(match Step::of(&request, &address) {
-        Ok(Step::Send(translation)) if matches!(translation.command, Command::ConnectHost(_)) => Err(NO_HOST_NAMES.to_owned()),
+    Some(match Step::of(&request, &address, false) {
         Ok(Step::Send(translation)) => {
             Ok(NodeCommand { node, command: translation.command, description: translation.description })
         }

@@ -1,6 +1,6 @@
 //! The commands of a node in a browser page, which runs in a simulation whose time is real.
 
-use super::node_requests::{NO_HOST_NAMES, NodeAccess, NodeExecutor};
+use super::node_requests::{NodeAccess, NodeExecutor};
 use crate::state::ConversationReader;
 use crate::state::model::{Answer, Capability, FaultRequest, Host, HostCommand, NodeRequest, PlaybackRequest, RunRequest, Sent};
 use rumormill_node::Simulation;
@@ -65,10 +65,9 @@ impl SimulatedNode<'_> {
 }
 
 impl NodeAccess for SimulatedNode<'_> {
+    const RESOLVES_NAMES: bool = false;
+
     async fn send(&mut self, command: Command) -> Result<Option<Hash256>, String> {
-        if matches!(command, Command::ConnectHost(_)) {
-            return Err(NO_HOST_NAMES.to_owned());
-        }
         self.0.originate(NODE as usize, command).map_err(|error| error.to_string())
     }
 

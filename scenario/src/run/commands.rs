@@ -1,7 +1,7 @@
 //! Carries out the user's commands in a cluster, and answers them.
 
 use super::backend::NodeAction;
-use super::node_requests::{NO_HOST_NAMES, NodeAccess, NodeExecutor, describe_switch};
+use super::node_requests::{NodeAccess, NodeExecutor, describe_switch};
 use super::runner::{SavePresetAs, ScenarioRunner};
 use super::save::preset_name;
 use super::user_changes;
@@ -244,11 +244,9 @@ struct ClusterNode<'a, 'b> {
 }
 
 impl NodeAccess for ClusterNode<'_, '_> {
-    async fn send(&mut self, command: Command) -> Result<Option<Hash256>, String> {
-        if matches!(command, Command::ConnectHost(_)) {
-            return Err(NO_HOST_NAMES.to_owned());
-        }
+    const RESOLVES_NAMES: bool = false;
 
+    async fn send(&mut self, command: Command) -> Result<Option<Hash256>, String> {
         let cluster = &mut self.runner.cluster;
         let creates_id = matches!(command, Command::Publish { .. } | Command::Transfer { .. } | Command::ReplaceTransfer { .. });
         // A paused node gets to the command when it resumes.

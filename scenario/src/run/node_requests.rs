@@ -15,13 +15,13 @@ use std::task::{Context, Poll, Waker};
 /// Bytes of the message that a user can publish for a test.
 const TEST_MESSAGE: usize = 1_024;
 
-/// Why a node that may be simulated isn't given a host name, which it couldn't look up.
-pub(crate) const NO_HOST_NAMES: &str = "host names don't work here: write the address, as in 127.0.0.1:8080";
-
 /// The way to one node. Errors are the reasons that the user is told, after the node's name.
 #[doc(hidden)]
 #[expect(async_fn_in_trait, reason = "only the futures of some hosts have to be `Send`")]
 pub trait NodeAccess {
+    /// Whether the node can look up a host name. One that may be simulated can't.
+    const RESOLVES_NAMES: bool;
+
     /// Returns the id of the payment or message that the command has created, if the node tells it.
     async fn send(&mut self, command: Command) -> Result<Option<Hash256>, String>;
 
@@ -51,7 +51,7 @@ impl<A: NodeAccess> NodeExecutor<'_, A> {
     /// # Errors
     /// Why nothing has changed.
     pub async fn execute(&mut self, request: &NodeRequest) -> Answer {
-        let step = Step::of(request, &|index| self.access.address_of(index))?;
+        let step = Step::of(request, &|index| self.access.address_of(index), A::RESOLVES_NAMES)?;
         let name = self.name;
         let refused = |reason| Refusal::Impossible(format!("{name}: {reason}"));
 
@@ -130,7 +130,7 @@ type Addresses<'a> = &'a dyn Fn(u32) -> Option<SocketAddr>;
 impl Step {
     /// # Errors
     /// A message for the user, if an address or id is invalid.
-    pub(crate) fn of(request: &NodeRequest, addresses: Addresses<'_>) -> Result<Self, String> {
+    pub(crate) fn of(request: &NodeRequest, addresses: Addresses<'_>, resolves_names: bool) -> Result<Self, String> {
         let translation = match *request {
             NodeRequest::Mine { blocks } => return Ok(Self::Mine(blocks)),
             NodeRequest::Mining { is_on } => return Ok(Self::SwitchMining(is_on)),
@@ -152,9 +152,16 @@ impl Step {
                 let description = format!("{verb} its payment, with a fee of {} coins", coins(fee));
                 Translation::new(Command::ReplaceTransfer { to, amount, fee, nonce }, description)
             }
-            NodeRequest::Connect { ref address } => connect(parse_peer(address, addresses)?),
+            NodeRequest::Connect { ref address } => match parse_peer(address, addresses)? {
+                peer if resolves_names => connect(peer),
+                peer => match peer.with_localhost_resolved() {
+                    Peer::Named(_) => return Err(format!("{address:?} is a name: write the address, as in 127.0.0.1:8080")),
+                    resolved => connect(resolved),
+                },
+            },
             NodeRequest::Forget { ref address } => {
-                let command = match parse_peer(address, addresses)? {
+                // Forgetting an address also forgets the names that have led to it.
+                let command = match parse_peer(address, addresses)?.with_localhost_resolved() {
                     Peer::At(address, _) => Command::Forget(address),
                     Peer::Named(host) => Command::ForgetHost(host),
                 };
@@ -228,6 +235,17 @@ enum Peer {
     Named(HostPeer),
 }
 
+impl Peer {
+    fn with_localhost_resolved(self) -> Self {
+        match self {
+            Self::Named(HostPeer { host, port, node }) if host == "localhost" => {
+                Self::At((Ipv4Addr::LOCALHOST, port).into(), node)
+            }
+            other => other,
+        }
+    }
+}
+
 /// Parses an address or a host name with a port, or the name of a node in this cluster.
 fn parse_peer(text: &str, addresses: Addresses<'_>) -> Result<Peer, String> {
     if let Some(index) = text.strip_prefix('n').and_then(|digits| digits.parse().ok()) {
@@ -236,8 +254,7 @@ fn parse_peer(text: &str, addresses: Addresses<'_>) -> Result<Peer, String> {
     }
 
     let peer: PeerAddress = text.parse().map_err(|error| format!("{text:?}: {error}"))?;
-    let local = (peer.host == "localhost").then(|| SocketAddr::from((Ipv4Addr::LOCALHOST, peer.port)));
-    Ok(match peer.socket_address().or(local) {
+    Ok(match peer.socket_address() {
         Some(address) => Peer::At(address, peer.id),
         None => Peer::Named(HostPeer { host: peer.host, port: peer.port, node: peer.id }),
     })
@@ -251,7 +268,7 @@ mod tests {
 
     /// In a cluster whose n5 listens.
     fn translate(request: &NodeRequest) -> Result<Translation, String> {
-        match Step::of(request, &|index| (index == 5).then(|| SocketAddr::from(([10, 0, 0, 5], 8080))))? {
+        match Step::of(request, &|index| (index == 5).then(|| SocketAddr::from(([10, 0, 0, 5], 8080))), false)? {
             Step::Send(translation) => Ok(*translation),
             _ => panic!("{request:?} has no command"),
         }
@@ -273,7 +290,7 @@ mod tests {
             assert_eq!(connect(text).unwrap().command, Command::Connect(address.parse().unwrap()), "{text}");
         }
 
-        for invalid in ["n6", "", "127.0.0.1", "127.0.0.1:0", "127.0.0.1:99999", "n-1", "\u{202e}"] {
+        for invalid in ["n6", "", "127.0.0.1", "127.0.0.1:0", "127.0.0.1:99999", "n-1", "ann.test:8080", "\u{202e}"] {
             let error = connect(invalid).err().unwrap();
             assert!(error.contains("as in 127.0.0.1:8080") || error.contains("from 1 to 65535"), "{invalid:?}: {error}");
         }
@@ -281,8 +298,14 @@ mod tests {
 
     #[test]
     fn connect_keeps_a_host_name_and_the_expected_id() {
-        let host = HostPeer { host: "ann.test".to_owned(), port: 8080, node: Some(PEER) };
-        assert_eq!(connect(&format!("{PEER}@ann.test:8080")).unwrap().command, Command::ConnectHost(host));
+        // A peer at `localhost` may listen only on IPv6.
+        for name in ["ann.test", "localhost"] {
+            let request = NodeRequest::Connect { address: format!("{PEER}@{name}:8080") };
+            let Ok(Step::Send(translation)) = Step::of(&request, &|_| None, true) else { panic!("{name} is refused") };
+
+            let host = HostPeer { host: name.to_owned(), port: 8080, node: Some(PEER) };
+            assert_eq!(translation.command, Command::ConnectHost(host));
+        }
 
         let pin = Command::Pin("127.0.0.1:8080".parse().unwrap(), PEER);
         assert_eq!(connect(&format!("{PEER}@127.0.0.1:8080")).unwrap().pin, Some(pin));
