@@ -1,328 +1,24 @@
 //! The command line: goes to a node, peer, block or view, and runs commands.
 
-use super::arguments::{Arguments, Kind, find_node, find_peer, is_numeric, parse_duration, parse_percent, parse_rate, starts_id};
-use super::fault_keys::{self, LINK_FAULT, NODE_FAULT};
+mod commands;
+
+use super::arguments::{Arguments, Kind, find_node, find_peer, starts_id};
 use super::outcome::Outcome;
-use super::payment::{self, find_by_port, find_receiver, parse_coins};
-use super::rumor;
 use crate::canvas::layout;
 use crate::canvas::line_writer::width;
-use crate::keys::Action;
-use crate::keys::Requires::{self, Can};
 use crate::state::input_line::InputLine;
 use crate::state::location::Screen;
 use crate::state::{RenderContext, UiState};
 use crate::view_id::ViewId;
+use commands::{COMMANDS, meant_command, words_of};
 use ratatui::layout::Rect;
-use rumormill_scenario::limits::{DEFAULT_FEE, DEFAULT_MISCONDUCT, MAX_MINED_BLOCKS};
-use rumormill_scenario::preset::{DoubleSpend, Fault};
-use rumormill_scenario::read_fault;
-use rumormill_scenario::state::model::{
-    Capability, ChainBlock, ClassTopology, FaultRequest, HostCommand, Misconduct, NodeRequest, PlaybackRequest, RunRequest,
-    UndoTarget,
-};
-use rumormill_scenario::values::{self, LinkChange, Selection, format};
-use strum::VariantArray;
+use rumormill_scenario::state::model::{ChainBlock, HostCommand, PlaybackRequest};
+use rumormill_scenario::values::{self, format};
 
 /// Candidates listed above the command line.
 const MAX_CANDIDATES: usize = 8;
 /// Commands that can be recalled.
 const MAX_HISTORY: usize = 100;
-
-type Parse = fn(&mut Arguments<'_>) -> Result<Outcome, String>;
-
-struct Command {
-    name: &'static str,
-    /// In brackets: optional.
-    arguments: &'static str,
-    help: &'static str,
-    requires: Requires,
-    parse: Parse,
-}
-
-const fn command(name: &'static str, arguments: &'static str, requires: Requires, help: &'static str, parse: Parse) -> Command {
-    Command { name, arguments, help, requires, parse }
-}
-
-fn send(command: HostCommand) -> Result<Outcome, String> {
-    Ok(Outcome::Send(command))
-}
-
-/// Without a node, a command applies to the selected one.
-const COMMANDS: &[Command] = &[
-    command("kill", "[NODE] [TIME]", Can(Capability::ClusterFaults), "kills a node like kill -9", |arguments| {
-        let node = arguments.node();
-        send(HostCommand::inject(Fault::Kill(node.into()), arguments.duration(NODE_FAULT)))
-    }),
-    command("restart", "[NODE]", Can(Capability::ClusterFaults), "restarts a node", |arguments| {
-        send(HostCommand::inject(Fault::Restart(arguments.node().into()), None))
-    }),
-    command("pause-node", "[NODE] [TIME]", Can(Capability::NetworkFaults), "pauses a node, or resumes it", |arguments| {
-        let node = arguments.node();
-        if fault_keys::active_pause(arguments.ui, node) {
-            return send(HostCommand::undo(UndoTarget::Pause(node)));
-        }
-        send(HostCommand::inject(Fault::Pause(node.into()), arguments.duration(NODE_FAULT)))
-    }),
-    command(
-        "partition",
-        "NODE... [TIME]",
-        Can(Capability::NetworkFaults),
-        "cuts nodes off from all others, as in partition n0..n3",
-        |arguments| {
-            let group = arguments.nodes();
-            match group.len() {
-                0 => Err("partition needs the nodes of one side, as in partition n0 n1".to_owned()),
-                _ => send(HostCommand::inject(Fault::separate(group), arguments.duration(LINK_FAULT))),
-            }
-        },
-    ),
-    command("cut", "[NODE] [NODE] [TIME]", Can(Capability::NetworkFaults), "cuts a link, or all links of a node", |arguments| {
-        arguments.link(|_| Ok(LinkChange::cut()))
-    }),
-    command(
-        "latency",
-        "[NODE] [NODE] DELAY [TIME]",
-        Can(Capability::Faults),
-        "delays links, as in latency n0 200ms",
-        |arguments| {
-            arguments.link(|rest| {
-                rest.take(Kind::Duration, parse_duration)
-                    .map(LinkChange::latency)
-                    .ok_or("latency needs a delay, as in latency n0 200ms")
-            })
-        },
-    ),
-    command(
-        "loss",
-        "[NODE] [NODE] PERCENT [TIME]",
-        Can(Capability::Faults),
-        "drops packets, as in loss n0 n1 20%",
-        |arguments| {
-            arguments.link(|rest| {
-                rest.take(Kind::Share, parse_percent).map(LinkChange::loss).ok_or("loss needs a share, as in loss n0 20%")
-            })
-        },
-    ),
-    command(
-        "bandwidth",
-        "[NODE] [NODE] RATE [TIME]",
-        Can(Capability::Faults),
-        "limits links, as in bandwidth n0 50KB",
-        |arguments| {
-            arguments.link(|rest| {
-                rest.take(Kind::Rate, parse_rate)
-                    .map(LinkChange::bandwidth)
-                    .ok_or("bandwidth needs a rate, as in bandwidth n0 50KB")
-            })
-        },
-    ),
-    command(
-        "fault",
-        "KEY=VALUE...",
-        Can(Capability::NetworkFaults),
-        "injects any fault of a preset, as in fault disk_full=n3 for=20s",
-        |arguments| {
-            let text = std::mem::take(&mut arguments.words).join(" ");
-            let fault = read_fault(&text, arguments.ui.snapshot.next_index())?;
-            send(HostCommand::inject(fault.kind, fault.duration))
-        },
-    ),
-    command("add", "[NODE...]", Can(Capability::ClusterFaults), "adds a node with links to these nodes", |arguments| {
-        let peers = Some(arguments.nodes()).filter(|peers| !peers.is_empty()).unwrap_or_else(|| vec![arguments.ui.node]);
-        send(HostCommand::Fault(FaultRequest::Add { node: None, to: Selection::of_nodes(peers), bandwidth: None }))
-    }),
-    command("remove", "[NODE]", Can(Capability::ClusterFaults), "removes a node from the run", |arguments| {
-        send(HostCommand::inject(Fault::Remove(arguments.node().into()), None))
-    }),
-    command("link", "[NODE] NODE", Can(Capability::ClusterFaults), "links two nodes", |arguments| {
-        let (from, to) = arguments.pair().ok_or("link needs another node, as in link n0 n5")?;
-        send(HostCommand::inject(Fault::Connect { from, to }, None))
-    }),
-    command("unlink", "[NODE] NODE", Can(Capability::ClusterFaults), "removes the link between two nodes", |arguments| {
-        let (from, to) = arguments.pair().ok_or("unlink needs another node, as in unlink n0 n1")?;
-        send(HostCommand::inject(Fault::Unlink { from, to }, None))
-    }),
-    command("power", "[NODE] PERCENT", Can(Capability::ClusterFaults), "gives a node a share of the hash power", |arguments| {
-        let node = arguments.node();
-        let share = arguments.take(Kind::Share, |text, _| values::parse_share(text).filter(|_| text.ends_with('%')));
-        send(HostCommand::inject(Fault::HashPower { share: share.ok_or("power needs a share, as in power n3 40%")?, node }, None))
-    }),
-    command(
-        "double-spend",
-        "[NODE] VICTIM [CONFIRMATIONS]",
-        Can(Capability::ClusterFaults),
-        "has a miner pay and take it back",
-        |arguments| {
-            let (attacker, victim) = arguments.pair().ok_or("double-spend needs a victim, as in double-spend n3 n0 2")?;
-            let mut attempt = DoubleSpend::against(victim);
-            attempt.confirmations = arguments.take(Kind::Number, |text, _| text.parse().ok()).unwrap_or(attempt.confirmations);
-            send(HostCommand::Fault(FaultRequest::DoubleSpend { attacker, attempt, share: None }))
-        },
-    ),
-    command(
-        "misbehave",
-        "[NODE] HOW [TIME]",
-        Can(Capability::Misbehavior),
-        "has a node break the rules, as in misbehave n3 spam",
-        |arguments| {
-            let how = arguments.take(Kind::Word, |text, _| text.parse().ok());
-            let node = arguments.node();
-            let duration = arguments.duration(None).unwrap_or(DEFAULT_MISCONDUCT);
-            let how = how.ok_or_else(|| format!("misbehave needs one of {}", words_of("misbehave").join(", ")))?;
-            send(HostCommand::Fault(FaultRequest::Misbehave { node, how, duration }))
-        },
-    ),
-    command("behave", "[NODE]", Can(Capability::Misbehavior), "ends a node's misbehavior; a cluster pardons it", |arguments| {
-        send(HostCommand::undo(UndoTarget::Misbehavior(arguments.node())))
-    }),
-    command(
-        "mining",
-        "[NODE|all] on|off",
-        Can(Capability::Mining),
-        "starts or stops mining, as in mining all off",
-        |arguments| {
-            let is_on =
-                arguments.take(Kind::Word, |text, _| ["off", "on"].iter().position(|word| *word == text)).map(|on| on == 1);
-            let node = if arguments.take_word("all") { None } else { Some(arguments.node()) };
-            let is_on = is_on.ok_or("mining needs on or off, as in mining n3 off")?;
-            send(match node {
-                Some(node) => HostCommand::Node(node, NodeRequest::Mining { is_on }),
-                None => HostCommand::Run(RunRequest::AllMining { is_on }),
-            })
-        },
-    ),
-    command("undo", "[FAULT]", Can(Capability::Faults), "undoes your last action, or the fault with a number", |arguments| {
-        match arguments.take(Kind::Number, |text, _| text.trim_start_matches('#').parse().ok()) {
-            None => send(arguments.ui.undo_command()),
-            number => send(HostCommand::undo(UndoTarget::Fault(number))),
-        }
-    }),
-    command("clear", "", Can(Capability::Faults), "undoes all faults", |_| send(HostCommand::undo(UndoTarget::AllFaults))),
-    command("save", "[NAME]", Can(Capability::ClusterFaults), "saves your changes as a preset", |arguments| {
-        match arguments.words[..] {
-            [] => send(HostCommand::Run(RunRequest::SavePreset(None))),
-            _ => send(HostCommand::Run(RunRequest::SavePreset(Some(std::mem::take(&mut arguments.words).join(" "))))),
-        }
-    }),
-    command("connect", "[NODE] ADDRESS", Can(Capability::NodeRequests), "connects a node to an address", |arguments| {
-        let address = arguments.address("connect")?;
-        send(HostCommand::Node(arguments.node(), NodeRequest::Connect { address }))
-    }),
-    command(
-        "forget",
-        "[NODE] ADDRESS",
-        Can(Capability::NodeRequests),
-        "removes an address from the address book of a node",
-        |arguments| {
-            let address = arguments.address("forget")?;
-            send(HostCommand::Node(arguments.node(), NodeRequest::Forget { address }))
-        },
-    ),
-    command(
-        "topology",
-        "NAME",
-        Can(Capability::Topology),
-        "links the members of a class: free, line, ring, star, mesh or random",
-        |arguments| {
-            let topology = arguments.take(Kind::Topology, |text, _| text.parse().ok());
-            let topology = topology.ok_or_else(|| format!("topology needs one of {}", ClassTopology::NAMES.join(", ")))?;
-            send(HostCommand::Run(RunRequest::Topology(topology)))
-        },
-    ),
-    command("mine", "[NODE] [BLOCKS]", Can(Capability::NodeRequests), "has a node mine blocks now, as in mine 3", |arguments| {
-        let blocks = arguments.take(Kind::Number, |text, _| text.parse().ok()).unwrap_or(1);
-        if !(1..=MAX_MINED_BLOCKS).contains(&blocks) {
-            return Err(format!("mine takes 1 to {MAX_MINED_BLOCKS} blocks"));
-        }
-        send(HostCommand::Node(arguments.node(), NodeRequest::Mine { blocks }))
-    }),
-    command(
-        "publish",
-        "[NODE] [TEXT]",
-        Can(Capability::NodeRequests),
-        "spreads a rumor, or without text a test message",
-        rumor::parse,
-    ),
-    command(
-        "pay",
-        "[NODE] TO COINS [FEE]",
-        Can(Capability::NodeRequests),
-        "pays from the account of a node, as in pay n3 12.50",
-        |arguments| {
-            // The start of an id can look like an amount. So can a port, which is the receiver if no other word can be.
-            let number =
-                |text: &str, ui: &UiState| parse_coins(text).filter(|_| text.len() < 8 || find_receiver(text, ui).is_none());
-            let is_name = |word: &str| !is_numeric(word) || find_receiver(word, arguments.ui).is_some();
-            let has_name = arguments.words.iter().any(|word| number(word, arguments.ui).is_none() && is_name(word));
-            let coins = |text: &str, ui: &UiState| number(text, ui).filter(|_| has_name || find_by_port(text, ui).is_none());
-            let (amount, fee) = (arguments.take(Kind::Coins, coins), arguments.take(Kind::Coins, coins));
-            let ui = arguments.ui;
-            let is_unknown = |word: &&str| find_receiver(word, ui).is_none();
-            // A single word that is left can be an unknown port or id.
-            let has_wrong_fee =
-                arguments.words.len() > 1 && arguments.words.last().is_some_and(|word| is_numeric(word) && is_unknown(word));
-            let Some(amount) = amount.filter(|_| !has_wrong_fee) else {
-                // The names are not the mistake.
-                arguments.words.retain(is_unknown);
-                return Err("pay needs an amount, as in pay n3 12.50".to_owned());
-            };
-            // The last argument is the receiver.
-            let receiver = arguments.words.pop().unwrap_or_default();
-            payment::pay(arguments.ui, arguments.node(), receiver, amount, fee.unwrap_or(DEFAULT_FEE))
-        },
-    ),
-    command(
-        "disconnect",
-        "PEER",
-        Can(Capability::NodeRequests),
-        "closes the connection with a peer of the selected node",
-        |arguments| {
-            let (id, name) = arguments.peer()?;
-            send(HostCommand::Node(arguments.ui.node, NodeRequest::Disconnect { id, name }))
-        },
-    ),
-    command("ban", "PEER [TIME]", Can(Capability::NodeRequests), "bans a peer of the selected node", |arguments| {
-        let (id, name) = arguments.peer()?;
-        send(HostCommand::Node(arguments.ui.node, NodeRequest::Ban { id, name, duration: arguments.duration(None) }))
-    }),
-    command("unban", "BANNED", Can(Capability::NodeRequests), "lifts a ban of the selected node", |arguments| {
-        let (id, name) = arguments.ban()?;
-        send(HostCommand::Node(arguments.ui.node, NodeRequest::Unban { id, name }))
-    }),
-    command("pause", "", Can(Capability::Pause), "pauses or resumes the run", |_| Ok(Outcome::Perform(Action::Pause))),
-    command("freeze", "", Requires::Nothing, "freezes or unfreezes the screen", |_| Ok(Outcome::Perform(Action::Freeze))),
-    command("help", "", Requires::Nothing, "shows all keys", |_| Ok(Outcome::Perform(Action::Help))),
-    command("quit", "", Requires::Nothing, "ends the run", |_| Ok(Outcome::Perform(Action::Quit))),
-];
-
-/// What people type for a command that has another name here.
-const OTHER_NAMES: [(&str, &str); 9] = [
-    ("heal", "undo"),
-    ("split", "partition"),
-    ("revive", "restart"),
-    ("crash", "kill"),
-    ("spam", "misbehave"),
-    ("forge", "misbehave"),
-    ("send", "publish"),
-    ("rumor", "publish"),
-    ("say", "publish"),
-];
-
-/// The fixed words among the arguments of a command.
-fn words_of(command: &str) -> Vec<&'static str> {
-    match command {
-        "misbehave" => Misconduct::VARIANTS.iter().map(|how| how.into_str()).collect(),
-        "mining" => vec!["on", "off", "all"],
-        _ => Vec::new(),
-    }
-}
-
-/// The command that the user probably meant by an unknown word.
-fn meant_command(word: &str, ui: &UiState) -> Option<&'static Command> {
-    let (_, name) = OTHER_NAMES.iter().find(|(other, _)| *other == word)?;
-    COMMANDS.iter().find(|command| command.name == *name && command.requires.is_met(ui.key_context()))
-}
 
 /// A block by its height or the start of its id, the newest one first.
 fn find_block<'a>(text: &str, ui: &'a UiState) -> Option<&'a ChainBlock> {
@@ -381,7 +77,7 @@ pub(crate) fn run(text: &str, ui: &mut UiState) -> Result<Outcome, String> {
         return open(view);
     }
     if let (Some(at), Some(_)) = (values::parse_moment(first), &ui.snapshot.recording) {
-        return send(HostCommand::Playback(PlaybackRequest::Seek(at)));
+        return Ok(Outcome::Send(HostCommand::Playback(PlaybackRequest::Seek(at))));
     }
     if let Some(node) = find_node(first, ui) {
         ui.select_node(node);
@@ -534,7 +230,11 @@ impl CommandLine {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::input::fault_keys::{LINK_FAULT, NODE_FAULT};
+    use rumormill_scenario::preset::Fault;
+    use rumormill_scenario::state::model::{NodeRequest, UndoTarget};
     use rumormill_scenario::testing::snapshots;
+    use rumormill_scenario::values::LinkChange;
     use std::sync::Arc;
     use std::time::Duration;
 
@@ -568,7 +268,7 @@ mod tests {
         assert_eq!(sent("loss n5 n6 2.5%"), link(LinkChange::loss(25_000), LINK_FAULT));
         assert_eq!(sent("bandwidth 1.5MB/s n5 n6"), link(LinkChange::bandwidth(1_500_000), LINK_FAULT));
         assert_eq!(sent("undo #2"), HostCommand::undo(UndoTarget::Fault(Some(2))));
-        assert_eq!(run("undo", &mut ui()), send(HostCommand::undo(UndoTarget::Latest(None))));
+        assert_eq!(run("undo", &mut ui()), Ok(Outcome::Send(HostCommand::undo(UndoTarget::Latest(None)))));
         assert_eq!(
             sent("connect n2 127.0.0.1:8081"),
             HostCommand::Node(2, NodeRequest::Connect { address: "127.0.0.1:8081".into() })
