@@ -232,7 +232,7 @@ impl RunFacts {
         }
     }
 
-    /// Processes an event, also for the facts on screen. Returns the traffic that it reports.
+    /// Applies an event to these facts and to their copy on screen. Returns the traffic that it reports.
     pub(super) fn on_event(&mut self, event: &NodeEvent) -> Traffic {
         if let Event::Misbehaving { behavior } = &event.event {
             let mut copy = self.screen_copy.take().unwrap_or_else(|| Box::new(self.copy_for_screen()));

@@ -173,7 +173,10 @@ fn sentence(ctx: &RenderContext<'_>, relay: &Relay) -> Sentence {
         }
         RelayKind::Message if ctx.ui.play.deeds.is_yours(relay) => vec![("your message".to_owned(), theme.ok.bold())],
         RelayKind::Message => vec![plain(note)],
-        RelayKind::Reorg if let Some(reorg) = snapshot.reorg_of(relay).filter(|_| ctx.ui.is_single()) => {
+        RelayKind::Reorg
+            if ctx.ui.is_single()
+                && let Some(reorg) = snapshot.reorg_of(relay) =>
+        {
             let blocks = format::plural(reorg.deepest, "block", "blocks");
             vec![first, (format!(" dropped {blocks} after block {} for a branch with more work", reorg.fork), theme.warn)]
         }

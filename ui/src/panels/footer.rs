@@ -87,9 +87,8 @@ pub(crate) fn offered_keys(ctx: &mut RenderContext<'_>, area: Rect, mode: InputM
     let (theme, set) = (ctx.theme, ctx.glyphs.set);
     let is_covered = ctx.is_covered;
     let gap = if Size::of(ctx.buf.area) == Size::Full { 3 } else { 2 };
-    let enabled = || {
-        ctx.keys.bindings().iter().filter(|binding| !binding.keys.is_empty() && binding.is_enabled(mode, ctx.ui.key_context()))
-    };
+    let context = ctx.ui.key_context();
+    let enabled = || ctx.keys.bindings().iter().filter(|binding| !binding.keys.is_empty() && binding.is_enabled(mode, context));
     let has_use = |binding: &&KeyBinding| match binding.action {
         Action::Decrease | Action::Increase => popup.is_some_and(|popup| !popup.fields.is_empty()),
         Action::PreviousField | Action::NextField => popup.is_some_and(|popup| popup.fields.len() > 1),

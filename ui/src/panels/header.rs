@@ -47,7 +47,7 @@ pub(crate) fn address_details(node: &Node) -> Vec<String> {
 /// The line at the top. `age` is how far back the page is. On narrow screens, the details of the title go first.
 pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, frozen: bool, age: Option<Duration>) {
     let snapshot = ctx.snapshot;
-    let (title, details) = match snapshot.nodes.first().filter(|_| ctx.ui.is_single()) {
+    let (title, details) = match ctx.ui.single_node() {
         Some(node) => (node.name.as_str(), address_details(node)),
         None => {
             let nodes = format::plural(snapshot.nodes.len() as u64, "node", "nodes");
@@ -131,7 +131,7 @@ pub(crate) fn title_line(
 pub(crate) fn clock(ctx: &RenderContext<'_>, frozen: bool, age: Option<Duration>) -> Vec<(String, Style)> {
     let (theme, snapshot, set) = (ctx.theme, ctx.snapshot, ctx.glyphs.set);
     let (clock, is_replay) = (snapshot.clock, snapshot.recording.is_some());
-    let node = snapshot.nodes.first().filter(|_| ctx.ui.is_single());
+    let node = ctx.ui.single_node();
     let mut parts = Vec::new();
     if let Some(balance) = node.map(|node| node.lasting(format::coins(node.balance)))
         && balance != Known::Unknown

@@ -132,10 +132,7 @@ impl Payments {
 }
 
 fn own_account(ui: &UiState) -> Option<AccountId> {
-    if !ui.is_single() {
-        return None;
-    }
-    ui.snapshot.nodes.first()?.id.parse().ok()
+    ui.single_node()?.id.parse().ok()
 }
 
 /// What moves a payment up in the list, the strongest reason first.
@@ -267,7 +264,7 @@ impl Balances {
             ctx.line(at).skip(2).left(names, name, color).right(BALANCE, &balance, style);
             ctx.finish_row(at, ctx.active && position == selected, Hit::Node(node.index));
         }
-        let peers = snapshot.nodes.iter().flat_map(|node| &node.peers).filter(|_| ctx.ui.is_single());
+        let peers = ctx.ui.single_node().into_iter().flat_map(|node| &node.peers);
         for (row, (name, balance)) in peers.filter_map(|peer| Some((&peer.name, peer.balance?))).enumerate() {
             let color = ctx.name_style(name);
             ctx.line(layout::row(inside, row + 1)).skip(2).left(names, name, color).right(

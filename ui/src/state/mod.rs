@@ -250,6 +250,11 @@ impl UiState {
         self.host.is_single(self.snapshot.nodes.len())
     }
 
+    /// The node whose dashboard this is; `None` if it is that of several.
+    pub(crate) fn single_node(&self) -> Option<&Node> {
+        if self.is_single() { self.snapshot.nodes.first() } else { None }
+    }
+
     pub(crate) fn key_context(&self) -> KeyContext {
         KeyContext::new(self.host, &self.snapshot)
     }

@@ -145,7 +145,11 @@ impl Class {
             }
             NodeRequest::Unban { id, .. } => {
                 let by = self.member(node, snapshot);
-                let peer = id.parse::<NodeId>().ok().filter(|_| by.is_some() || node == DASHBOARD)?;
+                if by.is_none() && node != DASHBOARD {
+                    return None;
+                }
+
+                let peer = id.parse::<NodeId>().ok()?;
                 let before = self.bans.len();
                 self.bans.retain(|ban| ban.by != by || ban.peer != peer);
                 let ended = self.bans.len() < before;

@@ -245,7 +245,7 @@ impl DoubleSpender {
         let is_confirmed = race.confirmed.is_some_and(|height| ledger.tip().height + 1 >= height + attempt.confirmations);
         race.delivery = is_confirmed.then(|| race.delivery.unwrap_or(now + attempt.wait));
         race.is_delivered = race.delivery.is_some_and(|delivery| delivery <= now);
-        // Requested blocks come first, or the node would take a published block for a new one.
+        // Publishing waits for any requested blocks. Otherwise the node would count a published block toward the request.
         let has_won = race.is_delivered && race.ledger.tip().work > ledger.tip().work && !self.node.has_block_request();
         let Some(race) = self.race.take_if(|_| has_won || public >= secret + attempt.give_up) else { return };
         out.push(race.event(if has_won { DoubleSpendStage::Published } else { DoubleSpendStage::GaveUp }, &attempt, ledger));

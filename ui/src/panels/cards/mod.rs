@@ -75,7 +75,8 @@ fn is_branch_tip(block: &ChainBlock) -> bool {
 
 /// The rows of the panel on a page. They leave room for the cards of a fork, so that one does not move the other panels.
 pub(crate) fn height(ctx: &RenderContext<'_>, page: Rect) -> u16 {
-    let (size, is_single) = (Size::of(ctx.buf.area), ctx.ui.is_single());
+    let size = Size::of(ctx.buf.area);
+    let is_single = ctx.ui.is_single();
     let rows = match ctx.buf.area.height {
         _ if page.height < 11 || ctx.snapshot.is_chainless => return 0,
         ..30 => 2,

@@ -92,7 +92,7 @@ pub(super) struct Entry {
     pub ending: Ending,
     /// Shown to the user, and unique within a run; `None` for a change.
     pub number: Option<u32>,
-    /// Its index among a cluster's manual faults, if it is one and a preset can have it.
+    /// The entry's index among a cluster's manual faults; `None` unless it is one that a preset can have.
     pub manual_index: Option<usize>,
     /// The fault as a line of a preset; empty if there is none.
     pub preset: String,
