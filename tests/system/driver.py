@@ -68,6 +68,13 @@ class Browser:
     def devtools(self, command, **parameters):
         return self.call("POST", f"{self.session}/goog/cdp/execute", {"cmd": command, "params": parameters})
 
+    def resize(self, width, height, scale=1):
+        """Gives the window another size, and returns when the page has fitted its canvas to it. A narrow window is a phone's."""
+        self.devtools("Emulation.setDeviceMetricsOverride", width=width, height=height, deviceScaleFactor=scale, mobile=width < 1000)
+        size = "const { clientWidth, clientHeight } = document.documentElement; return [clientWidth, clientHeight]"
+        self.wait(lambda: self.run(size) == [width, height], f"the window is not {width}x{height}")
+        self.run(FINISH_FRAME)
+
     def point(self, name, pointer="mouse"):
         """Clicks or taps the middle of an element, as soon as it is shown."""
         self.wait(lambda: self.is_shown(name), f"{name} is not shown")

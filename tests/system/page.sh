@@ -119,14 +119,15 @@ wait(lambda: "→ mallory" in text("text"), "the stage does not show the payment
 wait(lambda: run("return document.querySelectorAll('#steps span').length") == 4, "the slider does not mark all steps")
 picture("stage")
 
+usual_size = run("return [innerWidth, innerHeight]")
 for width, height, cell_heights in [(1920, 1080, range(24, 40)), (390, 844, range(11, 16)), (844, 390, range(12, 16))]:
-    browser.devtools("Emulation.setDeviceMetricsOverride", width=width, height=height, deviceScaleFactor=1, mobile=width < 1000)
+    browser.resize(width, height)
     wait(lambda: grid()[0] in cell_heights and grid()[1] >= 21, f"the cells do not suit {width}x{height}")
     wait(lambda: browser.shows("step 2 of"), f"there is no stage at {width}x{height}")
     check(run("const { scrollHeight, clientHeight } = document.querySelector('main'); return scrollHeight <= clientHeight"),
           f"the stage is cut off at {width}x{height}")
     picture(f"stage-{width}")
-browser.devtools("Emulation.clearDeviceMetricsOverride")
+browser.resize(*usual_size)
 
 # Typing goes into the editor that was just opened, and to the dashboard when nothing has the focus.
 point("change")

@@ -50,7 +50,7 @@ payee = f"page{(payer + 1) % count}"
 browser.call("POST", f"{browser.session}/window", {"handle": tabs[payer]})
 browser.wait(lambda: not re.search(r"balance +0\.00", browser.text("text")), "the miner has no coins")
 # On a phone, by touch.
-browser.devtools("Emulation.setDeviceMetricsOverride", width=390, height=844, deviceScaleFactor=2, mobile=True)
+browser.resize(390, 844, scale=2)
 # The list of a select is drawn by the system, where the driver cannot tap.
 choose = f"const list = document.getElementById('payee'); list.selectedIndex = [...list.options].findIndex(o => o.text == '{payee}');"
 browser.wait(lambda: browser.run(f"{choose} return list.selectedIndex") > 0, "the other members are not offered")
