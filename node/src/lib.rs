@@ -61,6 +61,7 @@ pub mod net;
 /// The part of the TCP driver that a node in a web page uses: the handshake and the encryption.
 #[cfg(all(feature = "browser", not(feature = "tcp")))]
 pub mod net {
+    #[allow(dead_code, reason = "some limits apply only to sockets")]
     pub mod limits;
     pub mod secure;
 }
