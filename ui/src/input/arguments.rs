@@ -157,8 +157,16 @@ pub(super) fn parse_duration(text: &str, _: &UiState) -> Option<Duration> {
 }
 
 /// Parts per million. The sign is required, so that `1` does not lose every packet.
-pub(super) fn parse_percent(text: &str, _: &UiState) -> Option<u32> {
-    values::parse_share(text).filter(|parts| text.ends_with('%') && *parts > 0)
+pub(super) fn parse_share(text: &str, _: &UiState) -> Option<u32> {
+    if !text.ends_with('%') {
+        return None;
+    }
+    values::parse_share(text)
+}
+
+/// A share above zero, in parts per million.
+pub(super) fn parse_percent(text: &str, ui: &UiState) -> Option<u32> {
+    parse_share(text, ui).filter(|parts| *parts > 0)
 }
 
 /// Bytes per second. `/s` is optional, and `50k` and `50kb` are short for `50kB`.

@@ -1,6 +1,6 @@
 //! Turns what the user types into a payment, or into the replacement of one.
 
-use super::arguments::{find_node, find_peer, port_name, starts_id};
+use super::arguments::{Arguments, Kind, find_node, find_peer, is_numeric, port_name, starts_id};
 use super::outcome::Outcome;
 use super::popup::{Mistake, PopUp};
 use crate::state::UiState;
@@ -12,28 +12,76 @@ use rumormill_scenario::values::{self, format};
 /// Digits of an account that the user confirms. A key for the 8 digits of a short id can be found by trying.
 const CONFIRMED_DIGITS: usize = 16;
 
-pub(super) struct Receiver {
+struct Receiver {
     /// 64 hex digits.
     account: String,
     /// It was found by what a peer says about itself, or by digits that can be a port.
     is_claim: bool,
 }
 
+/// Reads the arguments of `:pay`, in which an amount can come before or after the receiver.
+pub(super) fn parse(arguments: &mut Arguments<'_>) -> Result<Outcome, String> {
+    let ui = arguments.ui;
+    let has_name = arguments.words.iter().any(|word| is_name(word, ui));
+    // A port looks like an amount too. It is the receiver if no other word can be.
+    let parse_number = if has_name { parse_amount } else { parse_amount_unless_port };
+    let amount = arguments.take(Kind::Coins, parse_number);
+    let fee = arguments.take(Kind::Coins, parse_number).unwrap_or(DEFAULT_FEE);
+
+    // A single word that is left can be an unknown port or id.
+    let has_wrong_fee = match arguments.words[..] {
+        [_, .., last] => is_numeric(last) && find_receiver(last, ui).is_none(),
+        _ => false,
+    };
+
+    match amount {
+        Some(amount) if !has_wrong_fee => {
+            let receiver = arguments.words.pop().unwrap_or_default();
+            pay(ui, arguments.node(), receiver, amount, fee)
+        }
+        _ => {
+            // The names are not the mistake.
+            arguments.words.retain(|word| find_receiver(word, ui).is_none());
+            Err("pay needs an amount, as in pay n3 12.50".to_owned())
+        }
+    }
+}
+
+/// Whether a word can only be meant as a payer or a receiver.
+fn is_name(word: &str, ui: &UiState) -> bool {
+    parse_amount(word, ui).is_none() && (!is_numeric(word) || find_receiver(word, ui).is_some())
+}
+
+/// The first 8 or more digits of a known id are not an amount, although they can look like one.
+fn parse_amount(word: &str, ui: &UiState) -> Option<u64> {
+    if word.len() >= 8 && find_receiver(word, ui).is_some() {
+        return None;
+    }
+    parse_coins(word)
+}
+
+fn parse_amount_unless_port(word: &str, ui: &UiState) -> Option<u64> {
+    if find_by_port(word, ui).is_some() {
+        return None;
+    }
+    parse_amount(word, ui)
+}
+
 /// Hundredths of a coin.
-pub(super) fn parse_coins(text: &str) -> Option<u64> {
+fn parse_coins(text: &str) -> Option<u64> {
     values::parse_coins(text).ok().filter(|amount| *amount > 0)
 }
 
 /// Digits that can be a port name the receiver with that port. Any other match needs a confirmation, because the user may mean a peer
 /// that has left.
-pub(super) fn find_receiver(text: &str, ui: &UiState) -> Option<Receiver> {
+fn find_receiver(text: &str, ui: &UiState) -> Option<Receiver> {
     if text.parse::<u16>().is_err() {
         return find_account(text, ui);
     }
     find_by_port(text, ui).or_else(|| Some(Receiver { is_claim: true, ..find_account(text, ui)? }))
 }
 
-pub(super) fn find_by_port(port: &str, ui: &UiState) -> Option<Receiver> {
+fn find_by_port(port: &str, ui: &UiState) -> Option<Receiver> {
     find_account(&port_name(port)?, ui)
 }
 
@@ -48,7 +96,7 @@ fn find_account(text: &str, ui: &UiState) -> Option<Receiver> {
 }
 
 /// Pays, or first asks if that may be a mistake.
-pub(super) fn pay(ui: &UiState, node: u32, name: &str, amount: u64, fee: u64) -> Result<Outcome, String> {
+fn pay(ui: &UiState, node: u32, name: &str, amount: u64, fee: u64) -> Result<Outcome, String> {
     let Receiver { account, is_claim } = find_receiver(name, ui).ok_or_else(|| unknown_receiver(ui, name))?;
     if let Some(payer) = ui.snapshot.node(node).filter(|payer| payer.is_running() && payer.balance < amount.saturating_add(fee)) {
         let [balance, amount, fee] = [payer.balance, amount, fee].map(format::coins);

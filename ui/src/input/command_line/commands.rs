@@ -1,27 +1,26 @@
 //! The table of `:` commands, and how each one reads its arguments.
 
-use crate::input::arguments::{Arguments, Kind, is_numeric, parse_duration, parse_percent, parse_rate};
+use crate::input::arguments::{Arguments, Kind, parse_duration, parse_percent, parse_rate, parse_share};
 use crate::input::fault_keys::{self, LINK_FAULT, NODE_FAULT};
 use crate::input::outcome::Outcome;
-use crate::input::payment::{self, find_by_port, find_receiver, parse_coins};
-use crate::input::rumor;
+use crate::input::{payment, rumor};
 use crate::keys::Action;
 use crate::keys::Requires::{self, Can};
 use crate::state::UiState;
-use rumormill_scenario::limits::{DEFAULT_FEE, DEFAULT_MISCONDUCT, MAX_MINED_BLOCKS};
+use rumormill_scenario::limits::{DEFAULT_MISCONDUCT, MAX_MINED_BLOCKS};
 use rumormill_scenario::preset::{DoubleSpend, Fault};
 use rumormill_scenario::read_fault;
 use rumormill_scenario::state::model::{
     Capability, ClassTopology, FaultRequest, HostCommand, Misconduct, NodeRequest, RunRequest, UndoTarget,
 };
-use rumormill_scenario::values::{self, LinkChange, Selection};
+use rumormill_scenario::values::{LinkChange, Selection};
 use strum::VariantArray;
 
 type Parse = fn(&mut Arguments<'_>) -> Result<Outcome, String>;
 
 pub(super) struct Command {
     pub name: &'static str,
-    /// In brackets: optional.
+    /// The arguments as the help shows them, with optional ones in brackets.
     pub arguments: &'static str,
     pub help: &'static str,
     pub requires: Requires,
@@ -133,8 +132,8 @@ pub(super) const COMMANDS: &[Command] = &[
     }),
     command("power", "[NODE] PERCENT", Can(Capability::ClusterFaults), "gives a node a share of the hash power", |arguments| {
         let node = arguments.node();
-        let share = arguments.take(Kind::Share, |text, _| values::parse_share(text).filter(|_| text.ends_with('%')));
-        send(HostCommand::inject(Fault::HashPower { share: share.ok_or("power needs a share, as in power n3 40%")?, node }, None))
+        let share = arguments.take(Kind::Share, parse_share).ok_or("power needs a share, as in power n3 40%")?;
+        send(HostCommand::inject(Fault::HashPower { share, node }, None))
     }),
     command(
         "double-spend",
@@ -237,28 +236,7 @@ pub(super) const COMMANDS: &[Command] = &[
         "[NODE] TO COINS [FEE]",
         Can(Capability::NodeRequests),
         "pays from the account of a node, as in pay n3 12.50",
-        |arguments| {
-            // The start of an id can look like an amount. So can a port, which is the receiver if no other word can be.
-            let number =
-                |text: &str, ui: &UiState| parse_coins(text).filter(|_| text.len() < 8 || find_receiver(text, ui).is_none());
-            let is_name = |word: &str| !is_numeric(word) || find_receiver(word, arguments.ui).is_some();
-            let has_name = arguments.words.iter().any(|word| number(word, arguments.ui).is_none() && is_name(word));
-            let coins = |text: &str, ui: &UiState| number(text, ui).filter(|_| has_name || find_by_port(text, ui).is_none());
-            let (amount, fee) = (arguments.take(Kind::Coins, coins), arguments.take(Kind::Coins, coins));
-            let ui = arguments.ui;
-            let is_unknown = |word: &&str| find_receiver(word, ui).is_none();
-            // A single word that is left can be an unknown port or id.
-            let has_wrong_fee =
-                arguments.words.len() > 1 && arguments.words.last().is_some_and(|word| is_numeric(word) && is_unknown(word));
-            let Some(amount) = amount.filter(|_| !has_wrong_fee) else {
-                // The names are not the mistake.
-                arguments.words.retain(is_unknown);
-                return Err("pay needs an amount, as in pay n3 12.50".to_owned());
-            };
-            // The last argument is the receiver.
-            let receiver = arguments.words.pop().unwrap_or_default();
-            payment::pay(arguments.ui, arguments.node(), receiver, amount, fee.unwrap_or(DEFAULT_FEE))
-        },
+        payment::parse,
     ),
     command(
         "disconnect",
