@@ -321,14 +321,14 @@ mod tests {
         assert!(unban(&"ä".repeat(32)).is_err());
     }
 
+    fn describe_payment(name: &str) -> String {
+        let pay = NodeRequest::Pay { to: PEER.to_string(), name: name.to_owned(), amount: 250, fee: 1 };
+        translate(&pay).unwrap().description
+    }
+
     #[test]
     fn receiver_of_a_payment_is_called_as_the_user_does() {
-        let description = |name: &str| {
-            let pay = NodeRequest::Pay { to: PEER.to_string(), name: name.to_owned(), amount: 250, fee: 1 };
-            translate(&pay).unwrap().description
-        };
-
-        assert_eq!(description("bob"), "pays 2.50 coins to bob");
-        assert_eq!(description(&PEER.to_string()), "pays 2.50 coins to abababab");
+        assert_eq!(describe_payment("bob"), "pays 2.50 coins to bob");
+        assert_eq!(describe_payment(&PEER.to_string()), "pays 2.50 coins to abababab");
     }
 }

@@ -16,14 +16,14 @@ use tokio::sync::mpsc::{UnboundedReceiver, unbounded_channel};
 /// Puts a tap in front of a node's sink, for the events that [`NodeHost::observe`] needs.
 pub(crate) fn tap_changes(sink: EventSink) -> (EventSink, UnboundedReceiver<NodeEvent>) {
     let (sender, changes) = unbounded_channel();
-    let tap = move |event: NodeEvent| {
+    let tap: EventSink = Arc::new(move |event: NodeEvent| {
         if OwnFaults::follows(&event.event) {
             // Nobody listens while the node stops.
             let _ = sender.send(event.clone());
         }
         sink(event);
-    };
-    (Arc::new(tap), changes)
+    });
+    (tap, changes)
 }
 
 /// What the commands of the node's dashboard act on.

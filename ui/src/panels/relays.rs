@@ -178,9 +178,10 @@ impl Relays {
         let snapshot = ctx.snapshot;
         let matching = self.matching(ctx.ui);
         let (selected, visible) = self.cursor.visible(self.rows, &matching, |relay| relay_key(relay));
+        let through = if ctx.ui.is_single() { None } else { ctx.ui.shown_node() };
         let note = ctx.join([
             self.kind.map(|kind| kind.into_str().to_owned()),
-            ctx.ui.shown_node().filter(|_| !ctx.ui.is_single()).map(|node| format!("through {}", snapshot.node_name(node))),
+            through.map(|node| format!("through {}", snapshot.node_name(node))),
             filter_note(&self.filter),
         ]);
         let inside = ctx.frame(area, "Relayed messages", &note);

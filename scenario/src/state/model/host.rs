@@ -13,11 +13,11 @@ pub struct Abilities {
     pub faults: bool,
     /// Connect, disconnect, ban and unban peers.
     pub peers: bool,
-    /// Pause the run.
+    /// Pause and resume the whole run.
     pub pause: bool,
     /// Process a single event of a paused run.
     pub step: bool,
-    /// Change the speed.
+    /// Make the run go faster or slower.
     pub speed: bool,
     /// More nodes can join the run.
     pub joining: bool,

@@ -177,18 +177,16 @@ fn right_click_opens_the_menu_of_a_node_or_a_link_and_a_click_beside_it_closes_i
     assert!(!screen(&mut app).contains("What should"));
 }
 
+fn spam(seconds: u64) -> Option<HostCommand> {
+    let duration = Duration::from_secs(seconds);
+    Some(HostCommand::Fault(FaultRequest::Misbehave { node: 0, how: Misconduct::Spam, duration }))
+}
+
 #[test]
 fn misbehavior_asks_for_its_length_and_the_same_entry_ends_it() {
     let mut app = app_of(ring());
     keys(&mut app, "f");
     click(&mut app, "Spam its peers");
-    let spam = |seconds| {
-        Some(HostCommand::Fault(FaultRequest::Misbehave {
-            node: 0,
-            how: Misconduct::Spam,
-            duration: Duration::from_secs(seconds),
-        }))
-    };
     assert_eq!(keys(&mut app, &format!("{}\n", "+".repeat(20))), spam(3_600));
     assert_eq!(keys(&mut app, ":misbehave spam\n"), spam(30));
     assert_eq!(keys(&mut app, ":misbehave 5s spam n0\n"), spam(5));
