@@ -523,6 +523,8 @@ pub(super) const PUSHED_DATA: usize = 16 << 10;
 pub const PUBLISH_ANNOUNCE: Duration = Duration::from_millis(100);
 /// Published messages that are kept for peers that missed them: at most 64 MiB.
 pub const PUBLICATIONS: usize = 1_024;
+/// Former peers that a node on a public network remembers, so that it can offer them its rumors when they return.
+pub(super) const FORMER_READERS: usize = 4_096;
 /// Peers remembered for each announced message.
 #[deprecated(since = "0.1.6", note = "a node remembers the last `PUBLICATIONS` announcements of every peer")]
 pub const ANNOUNCERS: usize = 8;

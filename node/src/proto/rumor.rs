@@ -2,6 +2,7 @@
 
 use super::Command;
 use crate::util::sanitize;
+use std::time::Duration;
 
 /// The protocol that the message names.
 pub const TOPIC: &str = "rumor";
@@ -9,6 +10,10 @@ pub const TOPIC: &str = "rumor";
 pub const KIND: &str = "text";
 /// The most characters that are shown: two rows of a small screen, beside the names.
 pub const MAX_LENGTH: usize = 80;
+/// How many of its own latest rumors a node offers to a peer that connects.
+pub const OFFERED: usize = 32;
+/// How long a node offers a rumor of its own to the peers that connect.
+pub const OFFER_TIME: Duration = Duration::from_secs(300);
 
 /// The command that publishes a text.
 pub fn command(text: &str) -> Command {

@@ -1,12 +1,13 @@
 //! Custom protocols: state machines of users. They run over sockets and in the simulation.
 //!
-//! A protocol sends messages to one peer, or publishes them to all nodes. `publish` relays those, and
-//! `receipts` repeats a message to a peer until it is confirmed. `chain` shows the chain to protocols, `situation`
-//! their cluster and parameters, `stable` keeps their data through restarts, `observation` has what they tell observers, `rumors`
-//! lets observers follow what they spread by themselves, and `trace` reports their messages to those observers.
+//! A protocol sends messages to one peer, or publishes them to all nodes. `publish` relays those, `own_rumors` keeps the user's
+//! rumors for peers that are away, and `receipts` repeats a message to a peer until it is confirmed. `chain` shows the chain to
+//! protocols, `situation` their cluster and parameters, `stable` keeps their data through restarts, `observation` has what they tell
+//! observers, `rumors` lets observers follow what they spread by themselves, and `trace` reports their messages to those observers.
 
 mod chain;
 mod observation;
+mod own_rumors;
 mod publish;
 mod receipts;
 mod rumors;
@@ -15,6 +16,7 @@ mod stable;
 mod trace;
 
 pub use chain::ChainReorg;
+pub(super) use own_rumors::Reader;
 #[cfg(test)]
 pub(super) use publish::publication_id;
 pub use receipts::{Delivery, DeliveryResult};
@@ -354,10 +356,11 @@ impl Protocols {
         peers: &mut Peers,
         ledger: &Ledger,
         connection: ConnectionId,
-        id: NodeId,
+        reader: Reader,
     ) {
         self.relay.add_neighbor(cx, peers, connection);
-        self.call(cx, peers, ledger, |_, _| true, |protocol, cx| protocol.on_peer_connected(cx, id));
+        self.relay.offer_rumors(cx, peers, connection, reader);
+        self.call(cx, peers, ledger, |_, _| true, |protocol, cx| protocol.on_peer_connected(cx, reader.id));
     }
 
     /// A connection was closed. Can be called more than once.

@@ -3,6 +3,7 @@
 //! A small message spreads as `gossip` describes. A large one is only announced, but at once, so that each node downloads a single copy.
 //! The same goes for small ones while they take much of a limited uplink.
 
+use super::own_rumors::{OwnRumors, Reader};
 use crate::chain::{Hash256, NodeId};
 use crate::proto::context::Context;
 use crate::proto::feed::{Feed, Stage};
@@ -38,6 +39,7 @@ pub(super) struct PublishRelay {
     neighbors: SmallMap<ConnectionId, TokenBucket>,
     /// The messages that neighbors can request.
     recent: RecentMap<Hash256, Message>,
+    own_rumors: OwnRumors,
     pub(super) gossip: Gossip,
     /// When an uplink that is [`PUSH_HEADROOM`] times slower would have sent the recent messages once.
     load: Time,
@@ -47,7 +49,13 @@ impl Default for PublishRelay {
     fn default() -> Self {
         // A message that was forgotten could be delivered twice, so only newer ones push it out of the inventory.
         let gossip = Gossip::new(Feed::Published, Duration::MAX, Time(0));
-        Self { neighbors: SmallMap::new(), recent: RecentMap::new(PUBLICATIONS), gossip, load: Time(0) }
+        Self {
+            neighbors: SmallMap::new(),
+            recent: RecentMap::new(PUBLICATIONS),
+            own_rumors: OwnRumors::default(),
+            gossip,
+            load: Time(0),
+        }
     }
 }
 
@@ -99,10 +107,26 @@ impl PublishRelay {
         self.neighbors.insert(connection, TokenBucket::default());
     }
 
+    /// Announces this node's recent rumors to a new peer, which fetches those that it lacks.
+    pub(super) fn offer_rumors(&self, cx: &mut Context, peers: &mut Peers, to: ConnectionId, reader: Reader) {
+        let ids = self.own_rumors.offer(cx.config.address_scope, reader, cx.now);
+        if !ids.is_empty() {
+            self.gossip.announce(cx, peers, &ids, &[to]);
+        }
+    }
+
+    /// A message that neighbors can still request.
+    fn kept(&self, id: &Hash256) -> Option<&Message> {
+        self.recent.get(id).or_else(|| self.own_rumors.get(id))
+    }
+
     pub(super) fn remove_neighbor(&mut self, cx: &mut Context, peers: &mut Peers, connection: ConnectionId) -> Option<NodeId> {
         self.neighbors.remove(&connection)?;
         self.gossip.on_closed(cx, peers, connection);
-        peers.get(&connection).map(|peer| peer.id)
+
+        let peer = peers.get(&connection)?;
+        self.own_rumors.note_former_peer(cx.config.address_scope, peer.id, peer.times.ready.unwrap_or(cx.now));
+        Some(peer.id)
     }
 
     /// Returns the sender of a message, or `None` if the message is not to be handled: the sender does not support custom
@@ -173,6 +197,9 @@ impl PublishRelay {
             cx.event(Event::Published { id, topic: topic.clone(), kind: kind.clone(), bytes: data.len(), from });
             if let Some(text) = rumor::text_of(topic, kind, data) {
                 cx.event(Event::Rumor { id, origin: *origin, text });
+                if from.is_none() {
+                    self.own_rumors.add(id, message.clone(), cx.now);
+                }
             }
         }
 
@@ -222,7 +249,7 @@ impl PublishRelay {
     }
 
     fn send(&self, cx: &mut Context, peers: &mut Peers, id: &Hash256, to: Vec<ConnectionId>) {
-        let Some(message) = self.recent.get(id) else { return };
+        let Some(message) = self.kept(id) else { return };
         peers.probe(cx, &to, encoded_len(message));
         peers.broadcast(cx, to, message.clone());
     }
@@ -246,7 +273,7 @@ impl PublishRelay {
             Message::GetPublished { ids } => return self.gossip.on_dropped_request(cx, peers, to, ids),
             _ => return,
         };
-        ids.retain(|id| self.recent.get(id).is_some());
+        ids.retain(|id| self.kept(id).is_some());
         self.gossip.repeat(to, &ids);
     }
 
@@ -257,7 +284,7 @@ impl PublishRelay {
         let mut found = Vec::new();
         let mut gone = Vec::new();
         for id in ids.iter().filter(|id| requested.insert(*id)) {
-            match self.recent.get(id) {
+            match self.kept(id) {
                 Some(message) => found.push(Item { id: *id, bytes: encoded_len(message), is_own: false }),
                 None => gone.push(*id),
             }

@@ -288,7 +288,7 @@ fn flood_is_penalized_and_a_burst_is_not() {
     let connection = fixture.add_peer(1, crate::proto::Direction::Inbound);
     let id = crate::proto::testing::peer_keys(1).node_id();
     let (mut protocols, ledger) = (Protocols::default(), Ledger::new(Arc::new(ChainSpec::lab())));
-    protocols.on_new_peer(&mut fixture.cx, &mut fixture.peers, &ledger, connection, id);
+    protocols.on_new_peer(&mut fixture.cx, &mut fixture.peers, &ledger, connection, Reader { id, is_given: false });
     let message = |nonce| Message::Publish {
         origin: NodeId::default(),
         nonce,

@@ -8,6 +8,7 @@ use crate::proto::dials::DialPurpose;
 use crate::proto::discovery::Discovery;
 use crate::proto::limits::ANNOUNCE_TO_NEW;
 use crate::proto::peers::{Peer, Peers, Phase, Purpose};
+use crate::proto::protocols::Reader;
 use crate::proto::report::report_balances;
 use crate::proto::timers::Timer;
 use crate::proto::{CloseReason, ConnectionId, DialError, Direction, DisconnectReason, Event, Misbehavior, canonical, realm};
@@ -253,7 +254,8 @@ impl State {
         }
         self.sync.schedule(cx, peers);
         if capabilities.has(Capabilities::PROTOCOLS) {
-            self.protocols.on_new_peer(cx, peers, &self.sync.ledger, connection, id);
+            let reader = Reader { id, is_given: discovery.book.is_bootstrap(&address) };
+            self.protocols.on_new_peer(cx, peers, &self.sync.ledger, connection, reader);
         }
         self.note_others();
         self.run_miner(Miner::start);

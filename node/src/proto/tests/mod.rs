@@ -33,6 +33,7 @@ mod misbehavior;
 mod moving_hosts;
 mod neighbors;
 mod outbound;
+mod own_rumors;
 mod payments;
 mod pings;
 mod published;

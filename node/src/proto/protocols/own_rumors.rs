@@ -1,0 +1,71 @@
+//! Keeps the rumors that this node has published, so that a peer who was away still gets them.
+
+use crate::chain::{Hash256, NodeId};
+use crate::proto::limits::FORMER_READERS;
+use crate::proto::rumor::{OFFER_TIME, OFFERED};
+use crate::proto::{AddressScope, Time};
+use crate::util::RecentMap;
+use crate::wire::Message;
+use std::collections::VecDeque;
+
+struct Rumor {
+    id: Hash256,
+    message: Message,
+    published: Time,
+}
+
+/// A peer that has just connected.
+#[derive(Clone, Copy)]
+pub(in crate::proto) struct Reader {
+    pub id: NodeId,
+    /// The user has told the node to dial its address.
+    pub is_given: bool,
+}
+
+pub(super) struct OwnRumors {
+    /// The last [`OFFERED`] rumors, oldest first. Other messages don't displace them.
+    rumors: VecDeque<Rumor>,
+    /// When the node first met each of its former peers. Only a node on a public network needs to know.
+    met: RecentMap<NodeId, Time>,
+}
+
+impl Default for OwnRumors {
+    fn default() -> Self {
+        Self { rumors: VecDeque::new(), met: RecentMap::new(FORMER_READERS) }
+    }
+}
+
+impl OwnRumors {
+    pub(super) fn add(&mut self, id: Hash256, message: Message, now: Time) {
+        if self.rumors.len() >= OFFERED {
+            self.rumors.pop_front();
+        }
+        self.rumors.push_back(Rumor { id, message, published: now });
+    }
+
+    pub(super) fn get(&self, id: &Hash256) -> Option<&Message> {
+        let rumor = self.rumors.iter().find(|rumor| rumor.id == *id)?;
+        Some(&rumor.message)
+    }
+
+    /// Remembers a peer that is leaving, and that has been connected since `ready`.
+    pub(super) fn note_former_peer(&mut self, scope: AddressScope, peer: NodeId, ready: Time) {
+        if scope == AddressScope::Routable && self.met.get(&peer).is_none() {
+            self.met.insert(peer, ready);
+        }
+    }
+
+    /// The rumors to offer to a new peer, oldest first.
+    ///
+    /// An offer reveals who wrote a rumor. So on a public network, a stranger gets none, however often it connects afterwards.
+    pub(super) fn offer(&self, scope: AddressScope, reader: Reader, now: Time) -> Vec<Hash256> {
+        let known_since = match self.met.get(&reader.id) {
+            _ if scope == AddressScope::Any || reader.is_given => Time(0),
+            Some(met) => *met,
+            None => return Vec::new(),
+        };
+
+        let is_offered = |rumor: &&Rumor| known_since <= rumor.published && now.since(rumor.published) <= OFFER_TIME;
+        self.rumors.iter().filter(is_offered).map(|rumor| rumor.id).collect()
+    }
+}
