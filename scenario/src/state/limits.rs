@@ -16,9 +16,9 @@ pub const NODES: usize = 65_536;
 /// so that frequent entries do not displace rare ones.
 pub const RELAYS: [usize; 4] = [128, 96, 64, 96];
 /// Rumors among the published messages. Other messages don't displace them.
-pub(super) const RUMORS: usize = 32;
-/// Those of one sender, so that a flood leaves the others.
-pub(super) const RUMORS_OF_SENDER: usize = 8;
+pub(super) const RUMORS: usize = 2 * RUMORS_OF_SENDER + 8;
+/// The rumors of one sender. A flood leaves those of others, and all that a returning peer offers at once have room.
+pub(super) const RUMORS_OF_SENDER: usize = rumormill_node::proto::rumor::OFFERED;
 /// Nodes in the path of a relay. Longer paths lose their beginning.
 pub const MAX_PATH: usize = 64;
 /// Recorded hops of a transaction, the first ones.

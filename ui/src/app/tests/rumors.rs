@@ -72,7 +72,7 @@ fn flood_in_many_names_is_bounded_too() {
     }
 
     let snapshot = run.run_snapshot(3_000);
-    assert_eq!(snapshot.rumor_senders.len(), 32);
+    assert_eq!(snapshot.rumor_senders.len(), 72);
     assert_eq!(screen(&mut showing(snapshot), (200, 55)).matches("buy now").count(), 4);
 }
 

@@ -17,6 +17,7 @@ use rumormill_node::small_map::SmallMap;
 use rumormill_node::util::RecentIds;
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
+use std::time::Duration;
 use trace::{Arrival, Item, Source, Trace};
 
 #[derive(Clone, Default, Serialize, Deserialize)]
@@ -101,6 +102,12 @@ impl Relays {
                 self.limit_rumors(RUMORS, &|_| true);
             }
             Event::Relayed { id, to } if let Some(trace) = find(&mut self.lists, &id.0) => trace.add_receivers(to, connections),
+            Event::Disconnected { peer, query: false, traffic, .. }
+                if let Some(quiet) = traffic.quiet_ms
+                    && !connections.has_peer(*peer) =>
+            {
+                self.take_back_rumors(context.id, *peer, context.at - Duration::from_millis(quiet));
+            }
             Event::Dropped { id, reason, .. } if let Some(trace) = find(&mut self.lists, &id.0) => trace.add_drop(*reason),
             Event::BlockInvalid { id, .. } if let Some(trace) = find(&mut self.lists, &id.0) => {
                 trace.add_drop(DropReason::Invalid);
@@ -139,6 +146,17 @@ impl Relays {
             entries.remove(oldest);
         }
         push_bounded(entries, Entry::Trace(Box::new(Trace::new(item, arrival))), RELAYS[list]);
+    }
+
+    /// A lost peer no longer counts as a receiver of the rumors that a node has written since it last heard from that peer.
+    fn take_back_rumors(&mut self, author: NodeId, peer: NodeId, heard_at: RunTime) {
+        for entry in &mut self.lists[list_of(RelayKind::Message)] {
+            if let Entry::Trace(trace) = entry
+                && trace.rumor_origin == Some(author)
+            {
+                trace.remove_receiver_after(peer, heard_at);
+            }
+        }
     }
 
     /// Drops the rumor that exceeds the limit for some senders.

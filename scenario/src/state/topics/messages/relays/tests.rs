@@ -5,7 +5,7 @@ use crate::state::model::{RelayKind, Snapshot};
 use crate::testing::run::{Run, block, id, transaction};
 use rumormill_node::chain::Hash256;
 use rumormill_node::chain::{AccountId, ChainId, Transfer};
-use rumormill_node::proto::{ConnectionId, Direction, Event, StoredBlock, SyncPhase};
+use rumormill_node::proto::{ConnectionId, Direction, DisconnectReason, Event, PeerTraffic, StoredBlock, SyncPhase};
 use std::time::Duration;
 
 /// Five nodes in a row. The connection of a node to the next one has its index.
@@ -41,6 +41,30 @@ fn path_leads_from_the_miner_to_the_last_receiver() {
     let relay = &blocks(&mut run, 2_100)[0];
     assert_eq!(relay.path, ["n2", "n3", "n4"]);
     assert_eq!((relay.seen, relay.took), ((5, 5), Duration::from_millis(90)));
+}
+
+#[test]
+fn rumor_written_after_a_peer_fell_silent_has_not_reached_it() {
+    let mut run = Run::new(1);
+    let connection = ConnectionId(1);
+    run.connect_end(0, 0, id(1), connection.0, Direction::Inbound);
+    for (millis, text) in [(1_000, "heard"), (3_000, "queued")] {
+        let message = Hash256(transaction(millis).0);
+        run.event(millis, 0, Event::Published { id: message, topic: "rumor".into(), kind: "text".into(), bytes: 1, from: None });
+        run.event(millis, 0, Event::Rumor { id: message, origin: id(0), text: text.to_owned() });
+        run.event(millis, 0, Event::Relayed { id: message, to: vec![connection] });
+    }
+
+    let traffic = PeerTraffic { quiet_ms: Some(8_000), ..PeerTraffic::default() };
+    let reason = DisconnectReason::PingTimeout(Duration::from_secs(6));
+    let address = "127.0.0.1:8080".parse().unwrap();
+    run.event(10_000, 0, Event::Disconnected { connection, peer: id(1), address, reason, query: false, traffic });
+
+    let snapshot = run.snapshot(11_000);
+    let rumors = snapshot.relays.iter().filter(|relay| relay.kind == RelayKind::Message);
+    let mut receivers: Vec<_> = rumors.map(|relay| (relay.note.as_str(), relay.sent_to.len())).collect();
+    receivers.sort_unstable();
+    assert_eq!(receivers, [("heard", 1), ("queued", 0)]);
 }
 
 #[test]

@@ -225,6 +225,14 @@ impl Trace {
         }
     }
 
+    /// Takes a peer off the receivers if the item is newer than `time`.
+    pub(super) fn remove_receiver_after(&mut self, peer: NodeId, time: RunTime) {
+        if self.at > time {
+            self.sent_to.retain(|receiver| receiver.id != peer);
+            self.unlisted_receivers.remove(&peer);
+        }
+    }
+
     pub(super) fn add_drop(&mut self, reason: DropReason) {
         self.drops.add(reason);
     }
