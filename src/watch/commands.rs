@@ -30,7 +30,8 @@ impl WatchHost {
             HostCommand::Fault(request) => match request {
                 FaultRequest::Inject(_) | FaultRequest::Undo(_) => Capability::Faults,
                 FaultRequest::Misbehave { .. } => Capability::Misbehavior,
-                FaultRequest::DoubleSpend { .. } | FaultRequest::Add { .. } => Capability::ClusterFaults,
+                FaultRequest::DoubleSpend { .. } => Capability::ClusterFaults,
+                FaultRequest::Add { .. } => Capability::AddNodes,
             },
             HostCommand::Run(request) => match *request {
                 RunRequest::AllMining { is_on } => return Some(self.switch_all_miners(is_on, &snapshot).await),

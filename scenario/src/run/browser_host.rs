@@ -40,7 +40,8 @@ impl BrowserHost {
             HostCommand::Fault(request) => match request {
                 FaultRequest::Inject(_) | FaultRequest::Undo(_) => lacks(Capability::Faults),
                 FaultRequest::Misbehave { .. } => lacks(Capability::Misbehavior),
-                FaultRequest::DoubleSpend { .. } | FaultRequest::Add { .. } => lacks(Capability::ClusterFaults),
+                FaultRequest::DoubleSpend { .. } => lacks(Capability::ClusterFaults),
+                FaultRequest::Add { .. } => lacks(Capability::AddNodes),
             },
             HostCommand::Run(request) => match request {
                 RunRequest::AllMining { is_on } => executor.execute_now(&NodeRequest::Mining { is_on }),

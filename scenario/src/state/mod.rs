@@ -48,7 +48,7 @@ pub use records::{
 };
 pub use run_state::{EventFold, RunState};
 pub use topics::log::is_users_payment;
-pub use topics::names::{MAX_NAME, Names, address_name, agent_with_name, default_name, is_in_name};
+pub use topics::names::{MAX_NAME, Names, address_name, agent_with_name, default_name, is_in_name, practice_agent};
 pub use wording::{Format, LineTime, Lines, Routine, affects_lines, describe, level, progress_bar};
 
 pub(crate) use model::{replace_ids, with_short_ids};

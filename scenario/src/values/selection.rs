@@ -248,6 +248,10 @@ impl NameTable {
         (0..).zip(names.iter().cloned()).collect()
     }
 
+    pub(crate) fn insert(&mut self, node: u32, name: &str) {
+        self.0.insert(node, name.to_owned());
+    }
+
     pub(crate) fn of(&self, node: u32) -> String {
         self.0.get(&node).cloned().unwrap_or_else(|| format!("n{node}"))
     }

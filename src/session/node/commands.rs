@@ -1,5 +1,6 @@
 //! Carries out the commands of a single node's dashboard.
 
+use super::practice::{PracticePeers, PracticePlan};
 use super::sample_payments::SamplePayments;
 use crate::session::{Outputs, own_node};
 use rumormill_node::Node;
@@ -34,6 +35,7 @@ pub(crate) struct NodeHost<'a> {
     name: String,
     outputs: &'a Outputs,
     pub(super) payments: SamplePayments,
+    pub(super) practice_peers: PracticePeers<'a>,
     faults: OwnFaults,
     /// What the dashboard was last told that it can undo.
     next_undo: Option<Undoable>,
@@ -43,14 +45,22 @@ pub(crate) struct NodeHost<'a> {
 
 impl<'a> NodeHost<'a> {
     /// `payment_rate` is the value of `--traffic`.
-    pub(crate) fn new(host: Host, node: &'a Node, name: String, payment_rate: Option<f64>, outputs: &'a Outputs) -> Self {
+    pub(crate) fn new(
+        host: Host,
+        node: &'a Node,
+        name: String,
+        payment_rate: Option<f64>,
+        practice: PracticePlan,
+        outputs: &'a Outputs,
+    ) -> Self {
         let payments = SamplePayments::new(payment_rate);
         if payments.is_on() {
             outputs.control(RunEvent::SamplePayments { is_on: true });
         }
 
         let faults = OwnFaults::new(host, &name);
-        Self { host, node, name, outputs, payments, faults, next_undo: None, conversation: None }
+        let practice_peers = PracticePeers::new(practice, node);
+        Self { host, node, name, outputs, payments, practice_peers, faults, next_undo: None, conversation: None }
     }
 
     /// Returns `None` if the command needs no answer.
@@ -63,6 +73,7 @@ impl<'a> NodeHost<'a> {
             }
             HostCommand::Playback(request) => Err(self.host.refuse_pacing(&request)?),
             HostCommand::Node(_, request) => self.perform_on_node(&request).await,
+            HostCommand::Fault(FaultRequest::Add { .. }) => self.add_practice_peer().await,
             HostCommand::Fault(request) => self.perform_fault(&request).await,
             HostCommand::Run(request) => self.perform_on_run(&request).await,
         };
@@ -82,7 +93,16 @@ impl<'a> NodeHost<'a> {
         for reversal in std::mem::take(&mut self.faults.requests) {
             own_node::execute(&reversal, self.node, &self.name).await?;
         }
+        for number in std::mem::take(&mut self.faults.removed_peers) {
+            self.practice_peers.remove(number).await;
+        }
         Ok(receipt)
+    }
+
+    async fn add_practice_peer(&mut self) -> Answer {
+        self.host.require(Capability::PracticePeers)?;
+        let (number, name) = self.practice_peers.add().await?;
+        Ok(self.faults.note_practice_peer(self.elapsed(), number, &name))
     }
 
     async fn perform_on_run(&mut self, request: &RunRequest) -> Answer {

@@ -6,6 +6,7 @@ mod failures;
 mod guest_directory;
 mod open;
 mod plan;
+pub(crate) mod practice;
 mod sample_payments;
 mod serve;
 mod start;

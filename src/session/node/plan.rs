@@ -1,6 +1,7 @@
 //! Turns a node's settings into a plan, without any I/O. The later steps read only the plan.
 
 use super::failures::PartFailure;
+use super::practice::PracticePlan;
 use crate::config::values::{ChainName, PeerAddress};
 use crate::config::{Configuration, NetworkName, Settings, chain_spec};
 use crate::rpc::ListenAddress;
@@ -9,7 +10,7 @@ use clap::ValueEnum;
 use rumormill_node::chain::{ChainSpec, NodeId, SealKind};
 use rumormill_node::net::Transport;
 use rumormill_node::proto::{Config, Failure, Time};
-use rumormill_scenario::state::model::{Host, RunKind};
+use rumormill_scenario::state::model::{Host, HostKind, RunKind};
 use rumormill_scenario::state::{RunInfo, agent_with_name, default_name, diagnosis};
 use std::net::SocketAddr;
 use std::num::NonZeroUsize;
@@ -140,7 +141,18 @@ impl<'a> StartPlan<'a> {
     }
 
     pub(super) fn host(&self) -> Host {
-        Host { has_proof_of_work: self.network.spec.seal == SealKind::Work, is_public: !self.is_in_lab, ..Host::single_node() }
+        let joined = if self.class.is_some() { Some(HostKind::Class) } else { self.network.entry.map(|_| HostKind::Cluster) };
+        let has_proof_of_work = self.network.spec.seal == SealKind::Work;
+        Host { has_proof_of_work, is_public: !self.is_in_lab, joined, ..Host::single_node() }
+    }
+
+    pub(super) fn practice(&self) -> PracticePlan {
+        PracticePlan {
+            spec: Arc::clone(&self.network.spec),
+            transport: self.network.transport,
+            max_inbound: self.config.max_inbound,
+            is_pruned: self.config.sync.keep_blocks.is_some(),
+        }
     }
 
     pub(super) fn run_info(&self, id: &NodeId, start: Time) -> RunInfo {
@@ -264,6 +276,7 @@ mod tests {
     use clap::{Args, Command, FromArgMatches};
     use rumormill_node::chain::KeyPair;
     use rumormill_scenario::state::Format;
+    use rumormill_scenario::state::model::Capability;
     use std::path::Path;
 
     /// Checks the plan of `rumormill node` with these arguments, on a terminal unless they say otherwise.
@@ -293,19 +306,43 @@ mod tests {
         });
     }
 
-    #[test]
-    fn cluster_overrides_the_chain_and_the_transport() {
-        let member = (KeyPair::from_seed([1; 32]).node_id(), "n0".to_owned());
-        let spec = Arc::new(ChainName::Space.spec());
-        let cluster = invitation::Cluster {
-            spec: Arc::clone(&spec),
+    fn cluster(spec: Arc<ChainSpec>, member: (NodeId, String)) -> invitation::Cluster {
+        invitation::Cluster {
+            spec,
             realm: None,
             realm_required_of: None,
             directory_realm: None,
             address: address(9000),
             transport: Transport::Plain,
-            names: vec![member.clone()],
-        };
+            names: vec![member],
+        }
+    }
+
+    #[test]
+    fn practice_peers_are_only_for_a_lab_node_on_its_own() {
+        check_plan(NodeKind::Standalone, "8081 8080", |plan| assert!(plan.host().can(Capability::PracticePeers)));
+
+        let guest = NodeKind::InCluster(cluster(Arc::new(ChainSpec::lab()), (NodeId::default(), "n0".to_owned())));
+        let refusals = [
+            (NodeKind::Standalone, "--join 127.0.0.1:7000", "not in a class"),
+            (guest, "8081", "not as a cluster's guest"),
+            (NodeKind::Standalone, "--profile public", "--profile public"),
+            (NodeKind::Standalone, "--chain space", "proof of work"),
+            (NodeKind::Standalone, "--chain clock", "proof of work"),
+        ];
+        for (kind, arguments, reason) in refusals {
+            check_plan(kind, arguments, |plan| {
+                let refusal = plan.host().require(Capability::PracticePeers).unwrap_err().to_string();
+                assert!(refusal.contains(reason), "{arguments}: {refusal}");
+            });
+        }
+    }
+
+    #[test]
+    fn cluster_overrides_the_chain_and_the_transport() {
+        let member = (KeyPair::from_seed([1; 32]).node_id(), "n0".to_owned());
+        let spec = Arc::new(ChainName::Space.spec());
+        let cluster = cluster(Arc::clone(&spec), member.clone());
 
         check_plan(NodeKind::InCluster(cluster), "8081 8080 --network monday --data-dir mine", |plan| {
             assert!(Arc::ptr_eq(&plan.network.spec, &spec));

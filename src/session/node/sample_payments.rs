@@ -1,8 +1,9 @@
 //! Small payments from a node to its peers, so that there is something to watch.
 
 use crate::timer;
+use rumormill_node::chain::AccountId;
 use rumormill_node::chain::limits::POOL_ACCOUNT_CHAIN;
-use rumormill_node::net::Node;
+use rumormill_node::net::{Node, RequestError};
 use rumormill_node::proto::Command;
 use rumormill_scenario::limits::MAX_SAMPLE_PAYMENT;
 use std::time::Duration;
@@ -14,7 +15,7 @@ const RATES: std::ops::RangeInclusive<f64> = 0.001..=100.0;
 /// The highest fee, in hundredths of a coin.
 const MAX_FEE: u64 = 3;
 /// The balance that is left for the user, and for payments that still wait.
-const RESERVE: u64 = 1_000;
+pub(super) const RESERVE: u64 = 1_000;
 
 /// Parses the payments a second.
 pub(super) fn parse_rate(text: &str) -> Result<f64, String> {
@@ -62,21 +63,27 @@ impl SamplePayments {
     }
 
     /// Pays the next peer, if the node has peers and coins.
-    pub(super) async fn pay(&mut self, node: &Node) {
-        let own = node.id().account();
-        let (Ok(peers), Ok(account)) = (node.peers().await, node.account(own).await) else { return };
-        let Ok(next_nonce) = node.query(move |state| state.next_nonce(&own)).await else { return };
-        if peers.is_empty() || !can_pay(account.balance, next_nonce.saturating_sub(account.nonce)) {
-            return;
+    pub(super) async fn pay(&mut self, node: &Node) -> Result<(), RequestError> {
+        let peers = node.peers().await?;
+        if peers.is_empty() {
+            return Ok(());
         }
+
         self.count += 1;
-        let to = peers[self.count as usize % peers.len()].account();
-        node.command(Command::SampleTransfer {
-            to,
-            amount: 1 + self.count * 7 % MAX_SAMPLE_PAYMENT,
-            fee: 1 + self.count % MAX_FEE,
-        });
+        send(node, peers[self.count as usize % peers.len()].account(), self.count).await
     }
+}
+
+/// Has a node make a small payment, if it can afford one. `number` varies the amount and the fee.
+pub(super) async fn send(node: &Node, to: AccountId, number: u64) -> Result<(), RequestError> {
+    let own = node.id().account();
+    let account = node.account(own).await?;
+    let next_nonce = node.query(move |state| state.next_nonce(&own)).await?;
+
+    if can_pay(account.balance, next_nonce.saturating_sub(account.nonce)) {
+        node.command(Command::SampleTransfer { to, amount: 1 + number * 7 % MAX_SAMPLE_PAYMENT, fee: 1 + number % MAX_FEE });
+    }
+    Ok(())
 }
 
 /// Whether the mempool takes another payment after those that wait. While nobody mines, each rejected one would be a warning.

@@ -1,4 +1,5 @@
-//! Looks after a running node until the shutdown: passes commands to it, ends its faults, reads its counters, and sends its sample payments.
+//! Looks after a running node until the shutdown: passes commands to it, ends its faults, reads its counters, and times its sample
+//! payments and those of its practice peers.
 //!
 //! Networking, mining and sync are not here. They run in the node's own task.
 
@@ -34,7 +35,7 @@ pub(super) async fn serve(
         (None, Some(address)) => format!(":{}", address.port()),
         (None, None) => node.id().short(),
     };
-    let mut host = NodeHost::new(plan.host(), node, name, payment_rate, outputs);
+    let mut host = NodeHost::new(plan.host(), node, name, payment_rate, plan.practice(), outputs);
 
     let reads_traffic = plan.session.reads_traffic();
     let mut traffic = timer::every(TRAFFIC_INTERVAL, Instant::now());
@@ -63,6 +64,7 @@ pub(super) async fn serve(
             _ = traffic.tick(), if reads_traffic => node.command(Command::Read(Counters::Traffic)),
             _ = statistics.tick() => node.command(Command::Read(Counters::Statistics)),
             () = host.payments.due() => drop(unless_shut_down(shutdown, host.payments.pay(node)).await),
+            () = host.practice_peers.due() => drop(unless_shut_down(shutdown, host.practice_peers.take_turn()).await),
         }
     }
 }

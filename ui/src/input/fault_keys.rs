@@ -5,7 +5,9 @@ use super::popup::PopUp;
 use crate::keys::Action;
 use crate::state::UiState;
 use rumormill_scenario::preset::Fault;
-use rumormill_scenario::state::model::{Capability, FaultKind, HostCommand, HostKind, RunRequest, Snapshot, UndoTarget};
+use rumormill_scenario::state::model::{
+    Capability, FaultKind, FaultRequest, HostCommand, HostKind, RunRequest, Snapshot, UndoTarget,
+};
 use rumormill_scenario::values::LinkChange;
 use std::time::Duration;
 
@@ -52,6 +54,7 @@ pub(crate) fn outcome(action: Action, ui: &UiState, link: Result<Option<u32>, St
             let command = HostCommand::inject(Fault::link(index, None, LinkChange::latency(OWN_LATENCY)), LINK_FAULT);
             Outcome::Prompt(PopUp::for_own_node("Slow your links", "The delay of all that your node sends", command))
         }
+        Action::AddNode => Outcome::Send(HostCommand::Fault(FaultRequest::Add { node: None, to: index.into(), bandwidth: None })),
         Action::Kill => prompt(format!("Kill {name}"), HostCommand::inject(Fault::Kill(index.into()), NODE_FAULT)),
         Action::Restart => Outcome::Send(HostCommand::inject(Fault::Restart(index.into()), None)),
         Action::PauseNode if active_pause(ui, index) => Outcome::Send(HostCommand::undo(UndoTarget::Pause(index))),

@@ -215,9 +215,25 @@ pub(crate) fn main_actions(mode: InputMode, is_replay: bool, is_single: bool, sh
             Help,
             Quit,
         ],
-        InputMode::View(ViewId::Node) if is_single => {
-            &[Menu, Publish, Pay, Undo, Traffic, Connect, Up, Down, Enter, Ban, Unban, CommandLine, NextPanel, Filter, Help, Quit]
-        }
+        InputMode::View(ViewId::Node) if is_single => &[
+            Menu,
+            Publish,
+            Pay,
+            AddNode,
+            Undo,
+            Traffic,
+            Connect,
+            Up,
+            Down,
+            Enter,
+            Ban,
+            Unban,
+            CommandLine,
+            NextPanel,
+            Filter,
+            Help,
+            Quit,
+        ],
         _ => return None,
     })
 }
@@ -417,6 +433,10 @@ static TABLE: &[KeyBinding] = &[
     edit(Action::DoubleSpend, "double spend", &[ch('!')])
         .help("Makes the selected node double-spend against the marked node or a peer, with borrowed hash power")
         .menu(Misbehave, "Double-spend", "It pays a peer, and takes the coins back. Watch its secret branch race the chain."),
+    own_fault(Action::AddNode, "practice peer", &[ch('A')])
+        .needs(Capability::PracticePeers)
+        .help("Adds a practice peer to a single node")
+        .menu(Act, "Add a practice peer", "It runs inside this program. Watch it sync, mine a little and pay you."),
     own_fault(Action::Partition, "offline", &[ch('p')]).help("Takes a single node offline").menu(
         Fail,
         "Go offline",

@@ -52,7 +52,15 @@ const RECENT_PENALTY: Duration = Duration::from_secs(30);
 pub(super) fn name_columns(node: &Node) -> usize {
     let absent = node.absent_peers.iter().map(|peer| &peer.name).chain(node.bans.iter().map(|ban| &ban.name));
     let names = node.peers.iter().map(|peer| &peer.name).chain(absent);
-    names.map(|name| width(name)).max().unwrap_or(0).clamp(8, MAX_NAME) + 3
+    let longest = names.map(|name| width(name)).max().unwrap_or(0).clamp(8, MAX_NAME);
+
+    let tagged = node.peers.iter().filter_map(|peer| Some(width(&peer.name) + 1 + tag(node, peer)?.len()));
+    tagged.fold(longest, usize::max) + 3
+}
+
+/// The space after the tag sets it apart from the next column.
+fn tag(node: &Node, peer: &Peer) -> Option<&'static str> {
+    peer.is_practice_peer_of(node).then_some("practice ")
 }
 
 /// Why the node and a peer don't accept each other's blocks.
@@ -154,7 +162,7 @@ fn cells<'a>(node: &'a Node, is_short: bool) -> impl Fn(&RenderContext<'_>, &'a 
         // A remark matters more than the traffic.
         let is_displaced = !remark.is_empty() && shown.get(REMARK).is_some_and(|column| column.width == 0);
         [
-            Column::text(0, "  peer", names).marked(symbol, &peer.name, color.bold()),
+            Column::text(0, "  peer", names).tagged(symbol, &peer.name, color.bold(), tag(node, peer)),
             Column::text(3, "connected", 12).cell(format!("{direction:<4}{age:>7}"), theme.text),
             Column::number(0, "height", heights)
                 .cell(peer_details::height(ctx, peer), peer_details::height_style(theme, trouble)),

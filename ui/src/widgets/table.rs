@@ -78,7 +78,18 @@ impl Column {
 
     /// A text after a symbol.
     pub(crate) fn marked<'a>(self, symbol: (&'static str, Style), text: impl Into<Cow<'a, str>>, style: Style) -> Cell<'a> {
-        Cell { column: self, content: Content::Marked(symbol, text.into(), style) }
+        self.tagged(symbol, text, style, None)
+    }
+
+    /// A text after a symbol, and a dim tag at the end of the column.
+    pub(crate) fn tagged<'a>(
+        self,
+        symbol: (&'static str, Style),
+        text: impl Into<Cow<'a, str>>,
+        style: Style,
+        tag: Option<&'static str>,
+    ) -> Cell<'a> {
+        Cell { column: self, content: Content::Marked { symbol, text: text.into(), style, tag } }
     }
 
     /// A number between -100 and 100, after a bar if the column has room for one.
@@ -101,7 +112,12 @@ enum Content<'a> {
     Text(Cow<'a, str>, Style),
     /// A value and its maximum.
     Bar(f64, f64, Style),
-    Marked((&'static str, Style), Cow<'a, str>, Style),
+    Marked {
+        symbol: (&'static str, Style),
+        text: Cow<'a, str>,
+        style: Style,
+        tag: Option<&'static str>,
+    },
     Centered(f64, Style),
     /// Values and their maximum.
     Sparkline(Vec<u64>, u64, Style),
@@ -159,8 +175,10 @@ pub(crate) fn row<const N: usize>(writer: &mut LineWriter<'_>, theme: &Theme, co
             Content::Text(text, style) if column.is_number => writer.skip(1).right(room, &text, style),
             Content::Text(text, style) => writer.left(room, &text, style).skip(1),
             Content::Bar(value, max, style) => writer.skip(1).bar(room, value, max, style, theme.border),
-            Content::Marked((symbol, symbol_style), text, style) => {
-                writer.left(2, symbol, symbol_style).left(room.saturating_sub(2), &text, style).skip(1)
+            Content::Marked { symbol: (symbol, symbol_style), text, style, tag } => {
+                let tag = tag.unwrap_or_default();
+                let text_room = room.saturating_sub(2 + tag.len());
+                writer.left(2, symbol, symbol_style).left(text_room, &text, style).put(tag, theme.label).skip(1)
             }
             Content::Centered(value, style) => {
                 // With an odd width, zero has a column of its own.

@@ -35,13 +35,15 @@ pub struct OwnFaults {
     pub news: Vec<RunEvent>,
     /// What the node has to do because a change was undone, until the caller takes it.
     pub requests: Vec<NodeRequest>,
+    /// The numbers of the practice peers that the user has undone, until the caller takes them.
+    pub removed_peers: Vec<u32>,
 }
 
 impl OwnFaults {
     /// `name` is what the answers call the node.
     pub fn new(host: Host, name: &str) -> Self {
         let names = [(NODE, name.to_owned())].into_iter().collect();
-        Self { in_force: InForce::default(), host, names, news: Vec::new(), requests: Vec::new() }
+        Self { in_force: InForce::default(), host, names, news: Vec::new(), requests: Vec::new(), removed_peers: Vec::new() }
     }
 
     /// A node needs this to misbehave.
@@ -119,6 +121,14 @@ impl OwnFaults {
         }
     }
 
+    /// Lets the user undo a practice peer that the caller has just started. Their numbers begin at 1.
+    pub fn note_practice_peer(&mut self, at: Duration, number: u32, name: &str) -> Receipt {
+        self.names.insert(number, name);
+        self.in_force.add_change(at, Effect::Added(number), format!("add practice peer {name}"));
+        self.news.push(RunEvent::action(None, format!("You added practice peer {name}")));
+        Receipt::plain(format!("{name} is a practice peer, which runs inside this program"))
+    }
+
     /// Whether [`Self::observe`] needs an event of the node.
     pub const fn follows(event: &Event) -> bool {
         matches!(event, Event::Banned { .. } | Event::Unbanned { .. } | Event::MiningChanged { .. })
@@ -161,6 +171,8 @@ impl OwnFaults {
         for entry in ended {
             if let Effect::Ban { peer, .. } = &entry.effect {
                 self.requests.push(NodeRequest::Unban { id: peer.to_string(), name: peer.short() });
+            } else if let Effect::Added(number) = entry.effect {
+                self.removed_peers.push(number);
             } else if let Some(was_on) = mining_switch(entry) {
                 self.requests.push(NodeRequest::Mining { is_on: !was_on });
             } else if let Some(number) = entry.number {

@@ -54,8 +54,12 @@ pub enum Capability {
     Faults,
     /// Pause nodes, and cut the links between them.
     NetworkFaults,
-    /// Kill, add and link nodes, and save those changes.
+    /// Kill, remove and link nodes, and save those changes.
     ClusterFaults,
+    /// Add a node to a cluster, or a practice peer to a single node.
+    AddNodes,
+    /// Run peers for a single node inside its process.
+    PracticePeers,
     /// Take a single node offline.
     OwnFaults,
     Misbehavior,
@@ -93,6 +97,8 @@ pub struct Host {
     pub has_proof_of_work: bool,
     /// A node on a public network must behave.
     pub is_public: bool,
+    /// The class or the cluster that a single node has joined.
+    pub joined: Option<HostKind>,
     pub commands: CommandSet,
 }
 
@@ -105,7 +111,15 @@ impl Default for Host {
 
 impl Host {
     pub const fn new(kind: HostKind, abilities: Abilities) -> Self {
-        Self { kind, is_replay: false, abilities, has_proof_of_work: true, is_public: false, commands: CommandSet::All }
+        Self {
+            kind,
+            is_replay: false,
+            abilities,
+            has_proof_of_work: true,
+            is_public: false,
+            joined: None,
+            commands: CommandSet::All,
+        }
     }
 
     pub fn cluster(engine: EngineKind, is_readonly: bool) -> Self {
@@ -169,6 +183,8 @@ impl Host {
             Capability::Faults => takes_faults,
             Capability::NetworkFaults => takes_faults && kind != HostKind::Node,
             Capability::ClusterFaults => takes_faults && kind == HostKind::Cluster,
+            Capability::AddNodes => self.can(Capability::ClusterFaults) || self.can(Capability::PracticePeers),
+            Capability::PracticePeers => self.obstacle_to_practice().is_none(),
             Capability::OwnFaults => takes_faults && kind == HostKind::Node,
             Capability::Misbehavior => takes_faults && kind != HostKind::Class && !self.is_public,
             Capability::Traffic => is_live && abilities.traffic,
@@ -194,18 +210,39 @@ impl Host {
             Capability::NodeRequests => READ_ONLY,
 
             Capability::Mining | Capability::Misbehavior if self.commands == CommandSet::Basic => "this program cannot do that",
+            Capability::AddNodes if self.kind != HostKind::Node => self.reason(Capability::ClusterFaults),
+            Capability::AddNodes | Capability::PracticePeers => self.obstacle_to_practice().unwrap_or_default(),
             Capability::Mining => "in a class, pause a member to stop its mining",
             Capability::InstantBlocks => NO_PROOF_OF_WORK,
             Capability::Traffic => "only on the dashboard of `rumormill node` or `rumormill cluster`",
             Capability::ClusterFaults | Capability::Misbehavior if is_class => {
                 "only in a cluster: members of a class run on other machines"
             }
-            Capability::Misbehavior if self.is_public => "only for lab chains, and this node has --profile public",
+            Capability::Misbehavior if self.is_public => ONLY_IN_LAB,
             Capability::ClusterFaults => "only in a cluster",
             Capability::NetworkFaults => "only in a cluster or a class (watch --listen)",
             Capability::Faults | Capability::OwnFaults | Capability::Misbehavior => {
                 "only on the dashboard of `rumormill node` or `rumormill cluster`"
             }
+        }
+    }
+
+    /// Why the host cannot have practice peers, if it cannot.
+    fn obstacle_to_practice(&self) -> Option<&'static str> {
+        if self.kind == HostKind::Cluster {
+            Some("only for a single node: a cluster's nodes are added in the Cluster view")
+        } else if !self.can(Capability::OwnFaults) || self.commands != CommandSet::All {
+            Some("only on the dashboard of `rumormill node`")
+        } else if self.joined == Some(HostKind::Class) {
+            Some("not in a class, where the teacher chooses your peers")
+        } else if self.joined.is_some() {
+            Some("not as a cluster's guest: add nodes on the cluster's dashboard")
+        } else if self.is_public {
+            Some(ONLY_IN_LAB)
+        } else if !self.has_proof_of_work {
+            Some("only on a chain with proof of work")
+        } else {
+            None
         }
     }
 
@@ -233,5 +270,6 @@ impl Host {
     }
 }
 
+const ONLY_IN_LAB: &str = "only for lab chains, and this node has --profile public";
 const READ_ONLY: &str = "this run is read-only (--readonly)";
 pub(super) const NO_PROOF_OF_WORK: &str = "only a block with proof of work can be mined on request";

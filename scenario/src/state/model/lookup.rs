@@ -7,13 +7,13 @@ use super::{
 use crate::preset::AttackKind;
 use crate::state::limits::PAYMENTS;
 use crate::values::format;
-use rumormill_node::chain::{AccountId, Mempool, NodeId};
+use rumormill_node::chain::{AccountId, ChainSpec, Mempool, NodeId};
 use rumormill_node::proto::Failure;
 use rumormill_node::util::id_prefix;
 use std::borrow::Cow;
 use std::collections::BTreeSet;
 use std::iter::successors;
-use std::sync::Arc;
+use std::sync::{Arc, LazyLock};
 use std::time::Duration;
 
 /// Nodes follow different branches of the chain.
@@ -89,8 +89,13 @@ impl Snapshot {
         can_pause && self.clock.mode == super::ClockMode::Paused && self.clock.elapsed.saturating_sub(moment.at) < PAUSE_DELAY
     }
 
-    /// The name of the node that an account belongs to, or else the short id of the account.
+    /// The name of the node that an account belongs to, `faucet`, or else the short id of the account.
     pub fn account_name(&self, account: &AccountId) -> Cow<'_, str> {
+        static FAUCET: LazyLock<AccountId> = LazyLock::new(|| ChainSpec::lab_faucet().account_id());
+        if *account == *FAUCET {
+            return "faucet".into();
+        }
+
         let id = NodeId(account.0).to_string();
         let node = self.nodes.iter().find(|node| node.id == id).map(|node| &node.name);
         let peer = || self.nodes.iter().flat_map(|node| &node.peers).find(|peer| peer.id == id).map(|peer| &peer.name);

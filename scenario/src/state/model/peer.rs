@@ -1,7 +1,9 @@
 //! What a node knows about its peers.
 
-use super::{Direction, KindTraffic, Obstacle, ReputationTerm};
+use super::{Direction, KindTraffic, Node, Obstacle, ReputationTerm};
+use crate::state::topics::names::PRACTICE_PROGRAM;
 use serde::{Deserialize, Serialize};
+use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -100,6 +102,21 @@ impl Peer {
     pub fn speed(&self) -> Option<f64> {
         (self.blocks_per_second > 0.0).then_some(self.blocks_per_second)
     }
+
+    /// Whether this is a practice peer of `node`. Anybody can claim that, so it also has to connect from the node's own machine.
+    #[doc(hidden)]
+    pub fn is_practice_peer_of(&self, node: &Node) -> bool {
+        if !self.agent.starts_with(PRACTICE_PROGRAM) {
+            return false;
+        }
+
+        let Some(ip) = ip_of(&self.address) else { return false };
+        ip.is_loopback() || ip_of(&node.address) == Some(ip)
+    }
+}
+
+fn ip_of(address: &str) -> Option<IpAddr> {
+    Some(address.parse::<SocketAddr>().ok()?.ip())
 }
 
 /// Messages that wait for a peer.

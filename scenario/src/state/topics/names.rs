@@ -41,6 +41,15 @@ pub fn agent_with_name(agent: &str, name: &str) -> String {
     format!("{agent} ({name})")
 }
 
+/// How the user agent of a practice peer begins.
+pub(crate) const PRACTICE_PROGRAM: &str = "practice/";
+
+/// The user agent of a practice peer: `practice/0.1.7 (p1)`.
+#[doc(hidden)]
+pub fn practice_agent(name: &str) -> String {
+    agent_with_name(&format!("{PRACTICE_PROGRAM}{}", env!("CARGO_PKG_VERSION")), name)
+}
+
 /// The program in a user agent, and the name if it has a valid one.
 pub(crate) fn split_agent(agent: &str) -> (&str, Option<&str>) {
     let parts = agent.strip_suffix(')').and_then(|rest| rest.rsplit_once(" ("));

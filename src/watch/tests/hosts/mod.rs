@@ -122,7 +122,8 @@ fn fault_rows() -> Vec<Row> {
         Row::undo(UndoTarget::Fault(Some(2)), "fault #2 is not active"),
         Row::undo(UndoTarget::AllFaults, "undid fault #1: latency 200ms").then(|run| run.faults.is_empty()),
         of_cluster(HostCommand::Fault(attack), "choose two different nodes"),
-        of_cluster(HostCommand::Fault(add), "add n2").then(|run| run.nodes.len() == 3),
+        Row::new(HostCommand::Fault(add), WITH_UNDO, Capability::AddNodes, "")
+            .then(|run| run.nodes.len() == 3 || n0(run).peers.iter().any(|peer| peer.is_practice_peer_of(n0(run)))),
         of_cluster(HostCommand::inject(Fault::Kill(1.into()), None), "fault #4: kill n1").then(|run| !run.nodes[1].is_running()),
     ]
 }

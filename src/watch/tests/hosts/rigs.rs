@@ -3,13 +3,14 @@
 use crate::rpc::{Context, ListenAddress, RpcDirectory, RpcServer};
 use crate::session::Outputs;
 use crate::session::node::commands::{NodeHost, tap_changes};
+use crate::session::node::practice::PracticePlan;
 use crate::watch::commands::WatchHost;
 use crate::watch::dashboard::{RemoteNodes, pass_on};
 use crate::watch::teacher::Teacher;
 use crate::watch::tests::{now, wait_until};
 use crate::watch::{NodeCommands, follow};
 use rumormill_node::chain::{ChainSpec, KeyPair};
-use rumormill_node::net::NodeClient;
+use rumormill_node::net::{NodeClient, Transport};
 use rumormill_node::proto::{Config, Mining, NodeEvent};
 use rumormill_node::store::MemoryStore;
 use rumormill_node::{Node, Simulation};
@@ -131,7 +132,10 @@ impl Parts {
     }
 
     pub(super) fn own_dashboard(&self) -> Rig<'_> {
-        let host = NodeHost::new(Host::single_node(), self.node.as_ref().unwrap(), "n0".to_owned(), None, &self.outputs);
+        let practice =
+            PracticePlan { spec: ChainSpec::lab().into(), transport: Transport::default(), max_inbound: 1, is_pruned: false };
+        let host =
+            NodeHost::new(Host::single_node(), self.node.as_ref().unwrap(), "n0".to_owned(), None, practice, &self.outputs);
         Rig { outputs: &self.outputs, inner: Inner::Node(Box::new(host), self.changes.take().unwrap()) }
     }
 

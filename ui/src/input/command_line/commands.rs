@@ -115,10 +115,16 @@ pub(super) const COMMANDS: &[Command] = &[
             send(HostCommand::inject(fault.kind, fault.duration))
         },
     ),
-    command("add", "[NODE...]", Can(Capability::ClusterFaults), "adds a node with links to these nodes", |arguments| {
-        let peers = Some(arguments.nodes()).filter(|peers| !peers.is_empty()).unwrap_or_else(|| vec![arguments.ui.node]);
-        send(HostCommand::Fault(FaultRequest::Add { node: None, to: Selection::of_nodes(peers), bandwidth: None }))
-    }),
+    command(
+        "add",
+        "[NODE...]",
+        Can(Capability::AddNodes),
+        "adds a node with links to these nodes, or a practice peer",
+        |arguments| {
+            let peers = Some(arguments.nodes()).filter(|peers| !peers.is_empty()).unwrap_or_else(|| vec![arguments.ui.node]);
+            send(HostCommand::Fault(FaultRequest::Add { node: None, to: Selection::of_nodes(peers), bandwidth: None }))
+        },
+    ),
     command("remove", "[NODE]", Can(Capability::ClusterFaults), "removes a node from the run", |arguments| {
         send(HostCommand::inject(Fault::Remove(arguments.node().into()), None))
     }),

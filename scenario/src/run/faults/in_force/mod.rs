@@ -49,7 +49,7 @@ pub(super) enum Effect {
     },
     /// Whether the automatic payments go on.
     Payments(bool),
-    /// A node that the user has added.
+    /// A node that the user has added to a cluster, or the number of a single node's practice peer.
     Added(u32),
     /// A ban that the user has had a node set. The entry ends when the ban does, which is unknown until the node has reported it.
     Ban {
