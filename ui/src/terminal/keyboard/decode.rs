@@ -1,6 +1,7 @@
 //! What one character or escape sequence means, in the dialects of xterm, rxvt, kitty and the Linux console.
 
 use crate::keys::{Gesture, Input, Key, KeyCode};
+use std::ops::RangeInclusive;
 
 pub(super) const ESC: u8 = 0x1b;
 
@@ -10,6 +11,11 @@ const ALT: u32 = 2;
 const CONTROL: u32 = 4;
 /// iTerm2 can report Option as this.
 const META: u32 = 8;
+/// In kitty's sequences, the bits of Cmd (or Super), Hyper and Meta. They make a key a shortcut of the desktop.
+const DESKTOP_MODIFIERS: u32 = 0b11_1000;
+
+/// The private use area of Unicode, in which kitty numbers the keys without a character, such as F13 and Mute.
+const FUNCTIONAL_KEYS: RangeInclusive<u32> = 0xe000..=0xf8ff;
 
 /// The bits of a mouse button's number that stand for Shift, Alt and Ctrl.
 const MOUSE_MODIFIERS: u32 = 0b1_1100;
@@ -84,6 +90,7 @@ fn special_key(parameters: &[u32], last: u8) -> Option<Gesture> {
         b'P'..=b'S' => KeyCode::F(last - b'P' + 1),
         b'~' => numbered_key(number)?,
         b'^' => return Some(press(numbered_key(number)?, CONTROL)),
+        b'u' if FUNCTIONAL_KEYS.contains(&number) || modifiers & DESKTOP_MODIFIERS != 0 => return None,
         b'u' => return character(char::from_u32(number)?, modifiers),
         _ => return None,
     };

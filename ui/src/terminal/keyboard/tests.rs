@@ -55,6 +55,18 @@ fn keys_of_all_dialects_are_decoded() {
 }
 
 #[test]
+fn function_keys_and_cmd_of_kitty_type_nothing() {
+    let f13_and_media_keys = "%[57376u%[57428u%[57363;2u";
+    assert_eq!(events(f13_and_media_keys), "");
+
+    let q_with_cmd_hyper_and_meta = "%[113;9u%[113;10u%[113;17u%[113;33u";
+    assert_eq!(events(q_with_cmd_hyper_and_meta), "");
+
+    let ctrl_c_with_num_lock = "%[99;133u";
+    assert_eq!(events(ctrl_c_with_num_lock), "Ctrl-C");
+}
+
+#[test]
 fn mouse_reports_of_all_dialects_are_decoded() {
     assert_eq!(events("%[<0;3;2M%[<16;3;2M%[32;3;2M%[M #\""), ["click(2,1)"; 4].join(" "));
     assert_eq!(events("%[<2;65535;1M%[<64;1;1M%[<65;1;1M"), "right(65534,0) wheel(up) wheel(down)");
