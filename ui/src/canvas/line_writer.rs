@@ -4,16 +4,22 @@
 //! characters do not shift columns.
 
 use crate::style::glyphs::Glyphs;
-use ratatui::buffer::Buffer;
+use ratatui::buffer::{Buffer, CellWidth as _};
 use ratatui::layout::Rect;
 use ratatui::style::Style;
 use rumormill_scenario::values::is_unprintable;
 use std::borrow::Cow;
-use unicode_width::{UnicodeWidthChar as _, UnicodeWidthStr as _};
+use unicode_segmentation::UnicodeSegmentation as _;
 
-/// Whether a character is left out. Terminals disagree about the width of what the joiners join, which would shift columns.
+/// Whether a character is left out. Besides unprintable ones, those are the characters that join or restyle their neighbors:
+/// terminals disagree about the width of the result, which would shift columns. An emoji is therefore drawn in its plain form.
 fn is_omitted(character: char) -> bool {
-    is_unprintable(character) || matches!(character, '\u{200c}' | '\u{200d}')
+    let is_joiner = matches!(character, '\u{200c}' | '\u{200d}');
+    let is_variation_selector = matches!(character, '\u{fe00}'..='\u{fe0f}' | '\u{e0100}'..='\u{e01ef}');
+    let is_skin_tone = matches!(character, '\u{1f3fb}'..='\u{1f3ff}');
+    let is_keycap = character == '\u{20e3}';
+    let is_flag_tag = matches!(character, '\u{e0020}'..='\u{e007f}');
+    is_unprintable(character) || is_joiner || is_variation_selector || is_skin_tone || is_keycap || is_flag_tag
 }
 
 /// The characters of a text that are drawn.
@@ -23,7 +29,11 @@ fn visible(text: &str) -> Cow<'_, str> {
 
 /// The number of columns that a text takes on the screen.
 pub(crate) fn width(text: &str) -> usize {
-    if text.bytes().all(|byte| byte.is_ascii_graphic() || byte == b' ') { text.len() } else { visible(text).width() }
+    if text.bytes().all(|byte| byte.is_ascii_graphic() || byte == b' ') {
+        return text.len();
+    }
+    // The buffer gives each grapheme its own cells, even where a font has a ligature for two.
+    visible(text).graphemes(true).map(|grapheme| usize::from(grapheme.cell_width())).sum()
 }
 
 /// Whether the word after a space is a unit, which belongs to the number before it: `14 s`
@@ -41,18 +51,18 @@ pub(crate) fn wrap(text: &str, columns: usize) -> Vec<&str> {
         let mut used = 0;
         let mut end = 0;
         let mut last_space = None;
-        for (at, character) in rest.char_indices() {
-            used += character.width().unwrap_or(0);
+        for (at, grapheme) in rest.grapheme_indices(true) {
+            used += width(grapheme);
             // A space at the end of a line is not shown.
-            if used > columns + usize::from(character == ' ') {
+            if used > columns + usize::from(grapheme == " ") {
                 break;
             }
-            if character == ' ' && !is_before_unit(rest, at) {
+            if grapheme == " " && !is_before_unit(rest, at) {
                 last_space = Some(at);
             }
-            end = at + character.len_utf8();
+            end = at + grapheme.len();
         }
-        let end = last_space.unwrap_or(end).max(rest.chars().next().map_or(1, char::len_utf8));
+        let end = last_space.unwrap_or(end).max(rest.graphemes(true).next().map_or(1, str::len));
         lines.push(rest[..end].trim_end());
         rest = rest[end..].trim_start();
     }
@@ -192,7 +202,7 @@ impl<'a> LineWriter<'a> {
             return;
         }
         let text = visible(text);
-        let needed = text.width();
+        let needed = width(&text);
         // Removes the style of what was drawn here before.
         let area = Rect { x: self.x, y: self.y, width: needed.min(columns) as u16, height: 1 };
         self.buf.set_style(area, Style::reset());
@@ -248,6 +258,33 @@ mod tests {
         assert_eq!(row, "a[31mb  ");
         assert_eq!(width("a\u{1b}[31m\u{202e}b\n"), 6);
         assert_eq!(visible("a\u{2028}\u{61c}\u{200d}b"), "ab");
+    }
+
+    #[test]
+    fn emoji_are_drawn_without_what_changes_their_width() {
+        for (text, drawn) in [
+            ("❤\u{fe0f}", "❤"),
+            ("⌚\u{fe0e}", "⌚"),
+            ("1\u{fe0f}\u{20e3}", "1"),
+            ("👍\u{1f3fd}", "👍"),
+            ("👩\u{1f3fd}\u{200d}⚕\u{fe0f}", "👩⚕"),
+            ("🏴\u{e0067}\u{e0062}\u{e007f}", "🏴"),
+            ("e\u{301}", "e\u{301}"),
+        ] {
+            let row = written(8, |writer| _ = writer.put(text, Style::new()));
+            assert_eq!(row.replace(' ', ""), drawn);
+        }
+    }
+
+    #[test]
+    fn text_is_as_wide_as_the_cells_that_it_fills() {
+        for text in ["لا", "ｶﾞ", "e\u{301}", "☝\u{1f3fd}", "🇳🇴"] {
+            written(8, |writer| {
+                let cells = writer.area_of(|writer| writer.put(text, Style::new()));
+                assert_eq!(width(text), usize::from(cells.width), "{text}");
+            });
+        }
+        assert_eq!(wrap("👍\u{1f3fd}👍\u{1f3fd}👍", 4), ["👍\u{1f3fd}👍\u{1f3fd}", "👍"]);
     }
 
     #[test]
