@@ -117,6 +117,7 @@ fn draw_columns(ctx: &mut RenderContext<'_>, rest: Rect, relay: &Relay, sentence
         put(ctx, path, &words);
     }
     let (seen, running) = relay.seen;
+    let ends_at_shown_node = ctx.ui.shown_node().is_some();
     let (text, style) = match relay.duplicates() {
         0 if is_single => return,
         count if is_single => (format::plural(count, "duplicate", "duplicates"), theme.label),
@@ -124,7 +125,7 @@ fn draw_columns(ctx: &mut RenderContext<'_>, rest: Rect, relay: &Relay, sentence
         _ if !relay.is_timed() && spread <= format::MILLIS_WIDTH + 1 => return,
         _ if !relay.is_timed() && seen >= running => ("to all".to_owned(), theme.label),
         _ if !relay.is_timed() => (format!("to {seen} of {running}"), theme.text),
-        _ if spread <= format::MILLIS_WIDTH + 1 => (format::millis(relay.took), theme.label),
+        _ if ends_at_shown_node || spread <= format::MILLIS_WIDTH + 1 => (format::millis(relay.took), theme.label),
         _ if seen >= running => (format!("to all in {}", format::millis(relay.took)), theme.label),
         _ => (format!("to {seen} of {running} in {}", format::millis(relay.took)), theme.text),
     };

@@ -51,7 +51,7 @@ fn with_yours(ui: &UiState) -> Vec<&Relay> {
     relays
 }
 
-/// If one of several nodes is shown, a message has the path by which it got there.
+/// If one of several nodes is shown, a message has the path by which it got there, and the time that this took.
 fn as_seen<'a>(ui: &UiState, relay: &'a Relay) -> Cow<'a, Relay> {
     let hop_of = |node: u32| relay.hops.iter().find(|hop| hop.node == node);
     let Some(arrival) = ui.shown_node().and_then(hop_of) else { return Cow::Borrowed(relay) };
@@ -61,13 +61,16 @@ fn as_seen<'a>(ui: &UiState, relay: &'a Relay) -> Cow<'a, Relay> {
 
     // Hops can refer to each other in a circle.
     let hops = successors(Some(arrival), |hop| hop_of(hop.from?)).take(relay.hops.len());
+    let start = relay.hops.iter().find(|hop| hop.from.is_none()).map_or(Duration::ZERO, |origin| origin.after);
+    let took = arrival.after.saturating_sub(start);
+
     let mut path: Vec<String> = hops.map(|hop| ui.snapshot.node_name(hop.node).into_owned()).collect();
     if let Some(origin) = relay.path.first().filter(|origin| !path.contains(origin)) {
         path.extend([Relay::GAP.to_owned(), origin.clone()]);
     }
     path.dedup();
     path.reverse();
-    Cow::Owned(Relay { path, ..relay.clone() })
+    Cow::Owned(Relay { path, took, ..relay.clone() })
 }
 
 /// The id, or what else the row shows.

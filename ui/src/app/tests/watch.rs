@@ -83,3 +83,29 @@ fn log_has_no_generated_payments_and_one_warning_for_an_address_that_keeps_faili
     let page = text(&drawn(&mut app, 130, 40));
     assert_eq!(["trying again", "submitted"].map(|text| page.matches(text).count()), [1, 0], "{page}");
 }
+
+#[test]
+fn time_beside_a_route_is_that_of_the_route() {
+    let mut run = Run::of_kind(RunKind::Watch, &["alice", "bob", "carol"], 1_700_000_000);
+    for node in 0..3 {
+        run.started(0, node, 0);
+    }
+    run.connect(100, 1, 0, 1);
+    run.connect(100, 1, 2, 2);
+    run.mined(1_000, 1, 1, 1);
+    run.received(1_030, 0, 1, 1, (1, 1));
+    run.received(2_500, 2, 1, 1, (1, 2));
+
+    for size in [(80, 24), (130, 40), (200, 55)] {
+        let mut app = dozen::showing(run.run_snapshot(3_000));
+        press(&mut app, ":alice\n2");
+        let page = dozen::screen(&mut app, size);
+        let row = page.lines().find(|row| row.contains("bob → alice")).expect(&page);
+        assert!(row.contains(" 30 ms"), "{page}");
+
+        press(&mut app, ":bob\n2");
+        let page = dozen::screen(&mut app, size);
+        let row = page.lines().find(|row| row.contains("■ block 1")).expect(&page);
+        assert!(!row.contains("1.5 s"), "{page}");
+    }
+}
