@@ -319,6 +319,19 @@ fn faults_are_injected_with_keys() {
 }
 
 #[test]
+fn cursor_is_shown_only_in_a_text_field() {
+    let mut session = Session::start(80, 24, "");
+    session.wait_for_text("Events");
+    session.press(":ab");
+    session.wait_for("the cursor after the text", |screen| !screen.hide_cursor() && screen.cursor_position() == (23, 4));
+
+    session.press("\x03");
+    session.wait_for("no cursor", |screen| screen.hide_cursor() && !screen.contents().contains(":ab"));
+    session.press("q");
+    assert!(session.child.wait().expect("it ends").success());
+}
+
+#[test]
 fn undo_is_a_command_that_the_program_can_receive() {
     for (flags, command) in [("", RunCommand::UndoLatest), ("compat", UserCommand::Undo(None).into())] {
         let mut session = Session::start(80, 24, flags);

@@ -16,14 +16,29 @@ use crate::state::pacing::Pacing;
 use crate::state::{DrawnFrame, RenderContext};
 use crate::style::glossary;
 use ratatui::buffer::Buffer;
-use ratatui::layout::Rect;
+use ratatui::layout::{Position, Rect};
 
 impl App {
+    /// Draws the dashboard. The cursor of a text field is a highlighted cell.
     pub fn draw(&mut self, area: Rect, buf: &mut Buffer) {
+        if let Some(cursor) = self.draw_without_cursor(area, buf) {
+            buf[cursor].set_style(self.theme.cursor);
+        }
+    }
+
+    /// Draws the dashboard for a terminal, which has a cursor of its own. Returns where that belongs while the user types.
+    pub(crate) fn draw_without_cursor(&mut self, area: Rect, buf: &mut Buffer) -> Option<Position> {
+        let cursor = self.draw_frame(area, buf);
+        let is_visible = self.input_mode().takes_text() && !cursor.is_empty();
+        is_visible.then_some(cursor.as_position())
+    }
+
+    /// Returns the cell of the cursor, which is empty if no text field was drawn.
+    fn draw_frame(&mut self, area: Rect, buf: &mut Buffer) -> Rect {
         self.hits.clear();
         self.announced.transcript.clear();
         if area.is_empty() {
-            return;
+            return Rect::ZERO;
         }
         self.pages.keep_focus_visible(&mut self.ui);
 
@@ -57,16 +72,19 @@ impl App {
             is_covered,
             page_rows: frame.pages.rows,
             selection: None,
+            cursor: Rect::ZERO,
             last_frame: DrawnFrame::default(),
             spotlight: stage.map(ShownStage::spotlight).unwrap_or_default(),
             poster: stage.map(ShownStage::poster),
             buf,
         };
         if let Some(picker) = &mut self.picker {
-            return picker.draw(&mut ctx, area);
+            picker.draw(&mut ctx, area);
+            return ctx.cursor;
         }
         if ctx.snapshot.nodes.is_empty() {
-            return frame.draw_starting(&mut ctx, area);
+            frame.draw_starting(&mut ctx, area);
+            return ctx.cursor;
         }
 
         let areas = frame.draw(&mut ctx, area);
@@ -74,6 +92,7 @@ impl App {
         self.announced.selection = ctx.selection;
         self.announced.page = areas.page;
         self.announced.messages = areas.messages;
+        ctx.cursor
     }
 }
 

@@ -36,6 +36,18 @@ pub(crate) fn width(text: &str) -> usize {
     visible(text).graphemes(true).map(|grapheme| usize::from(grapheme.cell_width())).sum()
 }
 
+/// The longest end of a text that fits into `columns`.
+pub(crate) fn last_columns(text: &str, columns: usize) -> &str {
+    let mut used = 0;
+    for (byte, grapheme) in text.grapheme_indices(true).rev() {
+        used += width(grapheme);
+        if used > columns {
+            return &text[byte + grapheme.len()..];
+        }
+    }
+    text
+}
+
 /// Whether the word after a space is a unit, which belongs to the number before it: `14 s`
 fn is_before_unit(text: &str, space: usize) -> bool {
     let unit = text[space + 1..].split(' ').next().unwrap_or_default().trim_end_matches(['.', ',', ';']);

@@ -570,11 +570,12 @@ static TABLE: &[KeyBinding] = &[
     text(Action::CursorToStart, "start", &[key(KeyCode::Home), ctrl('a')]).help("Moves the cursor to the start"),
     text(Action::CursorToEnd, "end", &[key(KeyCode::End), ctrl('e')]).help("Moves the cursor to the end"),
     text(Action::DeleteInputCharacter, "erase", BACKSPACE).help("Deletes the character before the cursor"),
-    text(Action::DeleteNextCharacter, "erase", &[key(KeyCode::Delete)]).help("Deletes the character at the cursor"),
+    text(Action::DeleteNextCharacter, "erase", &[key(KeyCode::Delete), ctrl('d')]).help("Deletes the character at the cursor"),
     text(Action::DeleteWord, "erase word", &[ctrl('w'), with_ctrl(KeyCode::Backspace)])
         .help("Deletes the word before the cursor. So does Alt-Backspace"),
     text(Action::DeleteNextWord, "erase word", &[with_ctrl(KeyCode::Delete)])
         .help("Deletes the word after the cursor. So does Alt-D"),
+    text(Action::DeleteToEnd, "erase rest", &[ctrl('k')]).help("Deletes all characters from the cursor on"),
     text(Action::EmptyInput, "empty", &[ctrl('u')]).help("Deletes all characters before the cursor"),
     hint(Action::PreviousField, "field", &[key(KeyCode::Up), key(KeyCode::BackTab)])
         .scope(PopUp)

@@ -137,6 +137,7 @@ pub(crate) enum Action {
     DeleteNextCharacter,
     DeleteWord,
     DeleteNextWord,
+    DeleteToEnd,
     EmptyInput,
     Complete,
     PreviousCandidate,

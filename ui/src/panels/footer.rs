@@ -148,8 +148,9 @@ pub(crate) fn offered_keys(ctx: &mut RenderContext<'_>, area: Rect, mode: InputM
 pub(crate) fn input(ctx: &mut RenderContext<'_>, area: Rect, prompt: &str, line: &InputLine, mode: InputMode) {
     let theme = ctx.theme;
     let mut writer = ctx.line(area);
-    line.draw(writer.skip(1).put(prompt, theme.accent), usize::from(area.width).saturating_sub(25).max(9), theme);
+    let cursor = line.draw(writer.skip(1).put(prompt, theme.accent), usize::from(area.width).saturating_sub(25).max(9), theme);
     let used = area.width.saturating_sub(writer.room() as u16);
+    ctx.cursor = cursor;
     keys(ctx, layout::left(area, used + 2).1, mode, None);
 }
 

@@ -2,7 +2,7 @@
 
 use crate::canvas::layout;
 use crate::canvas::line_writer::{width, wrap};
-use crate::input::popup::PopUp;
+use crate::input::popup::{Field, PopUp};
 use crate::keys::Action;
 use crate::state::{Hit, RenderContext};
 use crate::widgets::list::{self, Scroll};
@@ -31,10 +31,7 @@ pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, popup: &PopUp) {
     let around = EXTRA_ROWS + warnings as u16 - u16::from(rows.is_empty());
     let height = list::rows(rows.len(), around).min(area.height);
     if height < list::rows(rows.len().min(MIN_FIELDS), around) || area.width < MIN_WIDTH {
-        let line = layout::bottom(area, 1).1;
-        ctx.clear(line);
-        ctx.line(line).put(popup.error().unwrap_or(&popup.line()), theme.title);
-        return;
+        return draw_in_one_line(ctx, layout::bottom(area, 1).1, popup);
     }
 
     let area = Rect { x: area.x + (area.width - columns) / 2, y: area.y + (area.height - height) / 3, width: columns, height };
@@ -70,6 +67,33 @@ pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, popup: &PopUp) {
     ctx.hit(cancel, Hit::Action(Action::Cancel));
 }
 
+/// While the user types a text, the line has only that field, so that its cursor stays in sight.
+fn draw_in_one_line(ctx: &mut RenderContext<'_>, line: Rect, popup: &PopUp) {
+    let style = ctx.theme.title;
+    ctx.clear(line);
+    if popup.error().is_some() || !popup.takes_text() {
+        ctx.line(line).put(popup.error().unwrap_or(&popup.line()), style);
+        return;
+    }
+
+    let field = &popup.fields[popup.selected];
+    let mut prompt = format!("{}: {} ", popup.title, field.name);
+    if width(&prompt) + MIN_VALUE > line.width.into() {
+        prompt = format!("{} ", field.name);
+    }
+    let written = ctx.line(line).area_of(|writer| writer.put(&prompt, style));
+    draw_selected_text(ctx, layout::left(line, written.width).1, field);
+}
+
+/// Draws the text that the user is typing. A proposal is highlighted, because typing replaces it.
+fn draw_selected_text(ctx: &mut RenderContext<'_>, area: Rect, field: &Field) {
+    let theme = ctx.theme;
+    ctx.cursor = field.line.draw(&mut ctx.line(area), usize::MAX, theme);
+    if field.is_proposal {
+        ctx.highlight(layout::left(area, ctx.cursor.x.saturating_sub(area.x)).0);
+    }
+}
+
 /// The position of each field, followed by the lines of its error, which are `columns` wide.
 fn field_rows(popup: &PopUp, columns: usize) -> Vec<(usize, Option<&str>)> {
     let mut rows = Vec::new();
@@ -94,10 +118,9 @@ fn draw_field(ctx: &mut RenderContext<'_>, row: Rect, popup: &PopUp, position: u
     let mut writer = ctx.line(row);
     writer.left(INDENT, if selected { " >" } else { "" }, theme.title).left(names, &field.name, theme.label);
     if field.is_text() {
-        if selected && field.is_proposal {
-            writer.put(&text, theme.cursor);
-        } else if selected {
-            field.line.draw(&mut writer, usize::MAX, theme);
+        if selected {
+            let value = layout::left(row, row.width.saturating_sub(writer.room() as u16)).1;
+            draw_selected_text(ctx, value, field);
         } else {
             writer.put(&text, theme.title);
         }

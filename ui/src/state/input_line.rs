@@ -1,9 +1,11 @@
 //! A line of text with a cursor, for commands, filters and the fields of forms.
 
-use crate::canvas::line_writer::{LineWriter, width};
+use crate::canvas::line_writer::{LineWriter, last_columns, width};
 use crate::keys::Action;
 use crate::style::theme::Theme;
+use ratatui::layout::Rect;
 use tui_input::{Input, InputRequest};
+use unicode_segmentation::UnicodeSegmentation as _;
 
 /// Longest text in characters; anything longer is an accidental paste.
 pub(crate) const MAX_TEXT: usize = 512;
@@ -69,21 +71,22 @@ impl InputLine {
         self.text().chars().nth(self.0.cursor())
     }
 
-    /// Draws the text and the cursor in up to `columns`. A longer text is scrolled so that the cursor is visible.
-    pub(crate) fn draw(&self, writer: &mut LineWriter<'_>, columns: usize, theme: &Theme) {
+    /// Draws the text in up to `columns`, and returns the cell of the cursor. A longer text is scrolled so that this is visible.
+    pub(crate) fn draw(&self, writer: &mut LineWriter<'_>, columns: usize, theme: &Theme) -> Rect {
         let text = self.text();
-        let (before, rest) = text.split_at(text.char_indices().nth(self.0.cursor()).map_or(text.len(), |(byte, _)| byte));
-        // The cursor covers a letter together with its accents.
-        let next = rest.char_indices().skip(1).find(|(_, character)| width(character.encode_utf8(&mut [0; 4])) > 0);
-        let (cursor, after) = rest.split_at(next.map_or(rest.len(), |(byte, _)| byte));
-        let cursor = if width(cursor) == 0 { " " } else { cursor };
-        let room = columns.min(writer.room()).saturating_sub(width(cursor));
-        let before = before.char_indices().map(|(byte, _)| &before[byte..]).find(|end| width(end) <= room).unwrap_or_default();
-        writer.put(before, theme.title).put(cursor, theme.cursor).left(
-            width(after).min(room - width(before)),
-            after,
-            theme.title,
-        );
+        let cursor = text.char_indices().nth(self.0.cursor()).map_or(text.len(), |(byte, _)| byte);
+        let (before, rest) = text.split_at(cursor);
+
+        // The cursor covers a whole grapheme, such as a letter with its accents.
+        let (covered, after) = rest.split_at(rest.graphemes(true).next().map_or(0, str::len));
+        let covered = if width(covered) == 0 { " " } else { covered };
+        let room = columns.min(writer.room()).saturating_sub(width(covered));
+        let before = last_columns(before, room);
+
+        writer.put(before, theme.title);
+        let cell = writer.area_of(|writer| writer.put(covered, theme.title));
+        writer.left(width(after).min(room.saturating_sub(width(before))), after, theme.title);
+        cell
     }
 }
 
@@ -97,6 +100,7 @@ const fn request_for(action: Action) -> Option<InputRequest> {
         Action::DeleteInputCharacter => InputRequest::DeletePrevChar,
         Action::DeleteNextCharacter | Action::DeleteNextWord => InputRequest::DeleteNextChar,
         Action::DeleteWord => InputRequest::DeletePrevWord,
+        Action::DeleteToEnd => InputRequest::DeleteTillEnd,
         Action::EmptyInput => InputRequest::DeleteFromStart,
         _ => return None,
     })

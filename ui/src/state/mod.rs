@@ -506,6 +506,8 @@ pub(crate) struct RenderContext<'a> {
     pub page_rows: u16,
     /// The selected row, without its mark.
     pub selection: Option<Rect>,
+    /// The cell of the cursor in the text field that was drawn last, which is the topmost one. Empty without a field.
+    pub cursor: Rect,
     /// The frame of the panel that is being drawn.
     pub last_frame: DrawnFrame,
     pub spotlight: Spotlight<'a>,

@@ -309,9 +309,13 @@ impl<'a> Dashboard<'a> {
     }
 
     fn draw(&mut self) -> io::Result<()> {
-        // The terminal shows the frame only when it is complete.
-        queue!(output(), terminal::BeginSynchronizedUpdate)?;
-        self.screen.draw(|frame| self.app.draw(frame.area(), frame.buffer_mut()))?;
+        // The terminal shows the frame only when it is complete. One that can't do that must not show the cursor on its way.
+        queue!(output(), terminal::BeginSynchronizedUpdate, cursor::Hide)?;
+        self.screen.draw(|frame| {
+            if let Some(position) = self.app.draw_without_cursor(frame.area(), frame.buffer_mut()) {
+                frame.set_cursor_position(position);
+            }
+        })?;
         execute!(output(), terminal::EndSynchronizedUpdate)?;
         self.last_frame = Some(Instant::now());
         self.needs_redraw = false;

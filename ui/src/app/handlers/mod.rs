@@ -85,7 +85,7 @@ impl Handler {
             Filter | CommandLine | Accept | CancelInput => Self::Typing,
             Complete | PreviousCandidate | PreviousCommand | NextCommand => Self::Typing,
             CursorLeft | CursorRight | WordLeft | WordRight | CursorToStart | CursorToEnd => Self::Typing,
-            DeleteInputCharacter | DeleteNextCharacter | DeleteWord | DeleteNextWord | EmptyInput => Self::Typing,
+            DeleteInputCharacter | DeleteNextCharacter | DeleteWord | DeleteNextWord | DeleteToEnd | EmptyInput => Self::Typing,
 
             Confirm | Cancel | PreviousField | NextField | Decrease | Increase | DeleteCharacter => Self::PopUp,
             Problems => Self::Problems,

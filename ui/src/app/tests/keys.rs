@@ -229,7 +229,7 @@ fn check_key(action: Action) {
         Action::DeleteWord => check_edit(action, "ab Xd"),
         Action::WordLeft => check_edit(action, "ab Xc d"),
         Action::WordRight => check_edit(action, "ab c dX"),
-        Action::DeleteNextWord => check_edit(action, "ab c X"),
+        Action::DeleteNextWord | Action::DeleteToEnd => check_edit(action, "ab c X"),
         Action::EmptyInput => check_edit(action, "Xd"),
         Action::PreviousCommand | Action::NextCommand => {
             press(&mut app, ":");

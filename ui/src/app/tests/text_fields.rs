@@ -111,13 +111,15 @@ proptest! {
 }
 
 #[test]
-fn every_field_moves_and_deletes_by_words() {
+fn every_field_has_the_editing_keys_of_a_shell() {
     for (keys, expected) in [
         ("\x1bb\x1b[1;3D", "one-Xtwo-six"),
         ("\x1b\x1b[D\x1b[1;5D", "one-Xtwo-six"),
         ("\x01\x1bf\x1b[1;3C", "one-twoX-six"),
         ("\x1b\x7f\x1b\x08", "one-X"),
         ("\x01\x1b[1;5C\x1bd", "oneX-six"),
+        ("\x01\x1bf\x0b", "oneX"),
+        ("\x04\x01\x04", "Xne-two-six"),
         ("\x1bq\x1b8\x1b\r", "one-two-sixX"),
     ] {
         for mut app in fields() {
@@ -126,6 +128,35 @@ fn every_field_moves_and_deletes_by_words() {
             assert!(shown.contains(&format!("{expected} ")), "{keys:?}:\n{shown}");
         }
     }
+}
+
+#[test]
+fn every_field_places_the_cursor_of_the_terminal() {
+    for (keys, covered) in [("a漢❤\u{fe0f} Z\x1bb", "Z"), ("e\u{301} 👍\u{1f3fd}\x1bb", "👍")] {
+        for mut app in fields() {
+            send(&mut app, &format!("{}{keys}", "x".repeat(200)));
+            let mut buf = Buffer::empty(Rect::new(0, 0, 80, 24));
+            let cursor = app.draw_without_cursor(buf.area, &mut buf).expect("a field is open");
+            assert_eq!(buf[cursor].symbol(), covered, "{}", text(&buf));
+            assert!(!buf[cursor].modifier.contains(Modifier::REVERSED), "the terminal would reverse it again");
+
+            let in_browser = drawn(&mut app, 80, 24);
+            assert!(in_browser[cursor].modifier.contains(Modifier::REVERSED));
+
+            send(&mut app, "\x1b");
+            assert_eq!(app.draw_without_cursor(buf.area, &mut buf), None);
+        }
+    }
+}
+
+#[test]
+fn form_on_a_tiny_screen_has_a_cursor() {
+    let mut app = app();
+    send(&mut app, "3a127.0.0.1:8089\x1b[D");
+
+    let mut buf = Buffer::empty(Rect::new(0, 0, 30, 6));
+    let cursor = app.draw_without_cursor(buf.area, &mut buf).expect("a field is open");
+    assert_eq!(buf[cursor].symbol(), "9");
 }
 
 #[test]

@@ -4,7 +4,7 @@ use super::digits::DigitSize;
 use super::frame;
 use super::mining::{self, HASH_DIGITS};
 use crate::canvas::layout;
-use crate::canvas::line_writer::width;
+use crate::canvas::line_writer::{last_columns, width};
 use crate::keys::Action;
 use crate::panels::block_details::put_hash;
 use crate::panels::cards::draw_outline;
@@ -86,14 +86,16 @@ fn draw_field(ctx: &mut RenderContext<'_>, field: Rect, text: &HashedText, suffi
     let ellipsis = ctx.glyphs.ellipsis;
     let mut writer = ctx.line(field.inner(Margin::new(2, 1)));
     let columns = writer.room().saturating_sub(width(suffix) + width(&remark));
-    if text.is_typing {
-        text.line().draw(&mut writer, columns, theme);
+    let cursor = if text.is_typing {
+        text.line().draw(&mut writer, columns, theme)
     } else {
         writer.put(&end_of(text.line().text(), columns, ellipsis), theme.title);
-    }
+        Rect::ZERO
+    };
     // At the end, the cursor takes the place of the space before the nonce.
     let ends_with_cursor = text.is_typing && text.line().at_cursor().is_none();
     writer.put(if ends_with_cursor { suffix.trim_start() } else { suffix }, theme.warn.bold()).put(&remark, theme.label);
+    ctx.cursor = cursor;
 }
 
 /// What the hash was one key earlier, two keys earlier, and so on.
@@ -120,14 +122,7 @@ fn end_of(text: &str, columns: usize, ellipsis: &str) -> String {
         return text.to_owned();
     }
 
-    let mut start = text.len();
-    for (earlier, _) in text.char_indices().rev() {
-        if width(&text[earlier..]) + width(ellipsis) > columns {
-            break;
-        }
-        start = earlier;
-    }
-    format!("{ellipsis}{}", &text[start..])
+    format!("{ellipsis}{}", last_columns(text, columns.saturating_sub(width(ellipsis))))
 }
 
 #[cfg(test)]
