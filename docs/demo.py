@@ -202,7 +202,7 @@ def record_rumor(painter: Painter) -> None:
         terminals.append(Terminal([PROGRAM, "node", "8081", "127.0.0.1:8080"], columns, rows))
         run(60)
         for terminal, rumor in zip(terminals, ["is anyone out there?", "loud and clear"]):
-            terminal.press(f"M{rumor}\r")
+            terminal.press(f"M{rumor}\r\x1b")
             run(4)
 
         left, right = (painter.draw(terminal.screen) for terminal in terminals)

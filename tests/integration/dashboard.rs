@@ -464,6 +464,6 @@ fn rumors_from_watch_and_rpc_arrive_as_typed() {
     output_of(home.path(), "rpc net_publish protocol=rumor kind=text data=hello --node ann");
 
     let mut terminal = Terminal::run(&["watch", home.path().join("ann").to_str().unwrap()]);
-    terminal.expect("", "you \"hello\"");
-    terminal.expect("M0x41 is no letter\r", "you \"0x41 is no letter\"");
+    terminal.expect("", "you  hello");
+    terminal.expect("M0x41 is no letter\r", "you  0x41 is no letter");
 }

@@ -47,10 +47,11 @@ sees "$ann" "rumormill node 8081 10.79.0.1:8080"
 sees "$ben" "Try M"
 
 press "$ben" M "can you hear me?" Enter
-sees "$ann" '"can you hear me\?" +via 10.79.0.2'
+sees "$ann" 'can you hear me\? +10.79.0.2[^ ]* → you'
 press "$ann" M "loud and clear" Enter
-sees "$ben" '"loud and clear" +via 10.79.0.1:8080'
-name=$(shown "$ann" 'via [^ ]+' | cut -d ' ' -f 2)
+sees "$ben" 'loud and clear +10.79.0.1:8080 → you'
+for host in "$ann" "$ben"; do press "$host" Escape && sees "$host" "M rumor"; done
+name=$(shown "$ann" '[^ ]+ → you' | cut -d ' ' -f 1)
 
 press "$ben" N
 sees "$ben" "balance 50.00"

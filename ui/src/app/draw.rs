@@ -73,6 +73,7 @@ impl App {
             page_rows: frame.pages.rows,
             selection: None,
             cursor: Rect::ZERO,
+            rumor_line: self.typing.rumor_line(),
             last_frame: DrawnFrame::default(),
             spotlight: stage.map(ShownStage::spotlight).unwrap_or_default(),
             poster: stage.map(ShownStage::poster),

@@ -129,6 +129,7 @@ impl App {
     fn take_answers(&mut self, host: &HostStatus) {
         for answer in host.answers_after(self.answer_count) {
             self.notices.show_answer(answer);
+            self.typing.on_answer(answer);
             self.ui.on_answer(answer);
         }
         self.answer_count = host.answer_count;

@@ -26,7 +26,7 @@ impl App {
             {
                 return self.act(action);
             }
-            _ if self.popup.is_some() => {}
+            _ if self.popup.is_some() || self.typing.rumor_line().is_some() => {}
             Hit::Tab(view) => return self.act(Action::Show(view)),
             Hit::Node(_) | Hit::Link(..) | Hit::Column(_) | Hit::Row(_) if self.ui.location.shows(Overlay::Problems) => {
                 self.ui.location.pop()
@@ -102,7 +102,7 @@ impl App {
     fn focus_at(&mut self, position: (u16, u16)) {
         match (self.hit_at(position, |hit| matches!(hit, Hit::Field(_) | Hit::Panel(_))), &mut self.popup) {
             (Some(Hit::Field(field)), Some(popup)) if field < popup.fields.len() => popup.selected = field,
-            (Some(Hit::Panel(panel)), None) if !self.ui.location.is_covered() => {
+            (Some(Hit::Panel(panel)), None) if !self.ui.location.is_covered() && self.typing.rumor_line().is_none() => {
                 self.ui.set_focus(panel);
                 self.pages.view(&self.ui).focused(&mut self.ui);
             }

@@ -215,6 +215,10 @@ impl App {
             Outcome::Send(command) if self.ui.host.takes(&command) => return Some(command),
             Outcome::Send(_) => self.notices.message = Some("this program cannot do that".to_owned()),
             Outcome::Prompt(popup) => self.popup = Some(popup),
+            Outcome::Chat => {
+                self.apply(Outcome::open_view(ViewId::Node));
+                self.typing.open_rumor_line(&mut self.pages, &mut self.ui);
+            }
             Outcome::Copy(text) => {
                 self.copied = text.filter(|text| !text.is_empty());
                 self.notices.confirm_copy(self.copied.as_deref());

@@ -29,6 +29,8 @@ pub(crate) enum Outcome {
     Send(HostCommand),
     /// Ask for details first.
     Prompt(PopUp),
+    /// Open the line for rumors in the Node view.
+    Chat,
     /// Put the selection into the clipboard, if there is one.
     Copy(Option<String>),
     /// What the key has done, for the user.

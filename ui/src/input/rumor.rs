@@ -1,17 +1,57 @@
-//! Takes the text of a rumor from its pop-up or from the command line.
+//! Takes the text of a rumor from its line in the Node view, from its pop-up, or from the command line.
 
 use super::arguments::{Arguments, find_node};
 use super::outcome::Outcome;
 use super::popup::PopUp;
 use crate::state::UiState;
+use crate::state::input_line::InputLine;
 use rumormill_node::proto::rumor::MAX_LENGTH;
-use rumormill_scenario::state::model::{HostCommand, NodeRequest};
+use rumormill_scenario::state::model::{Answer, HostCommand, NodeRequest};
+use std::collections::VecDeque;
+
+/// The line in which the user of a single node types one rumor after another.
+#[derive(Default)]
+pub(crate) struct RumorLine {
+    pub line: InputLine,
+    /// The texts that the node hasn't answered yet, oldest first.
+    unanswered: VecDeque<String>,
+}
+
+impl RumorLine {
+    /// Sends the text and empties the line. A text that is too long stays, so that it can be shortened.
+    pub(crate) fn send(&mut self, node: u32) -> Outcome {
+        let text = self.line.text().trim().to_owned();
+        if let Err(reason) = check_length(&text) {
+            return Outcome::Rejected(reason);
+        }
+
+        self.line = InputLine::default();
+        if text.is_empty() {
+            return Outcome::Nothing;
+        }
+        self.unanswered.push_back(text.clone());
+        Outcome::Send(HostCommand::Node(node, NodeRequest::Rumor { text }))
+    }
+
+    /// Puts a refused text back into the line, unless the user has begun another one.
+    pub(crate) fn on_answer(&mut self, answer: &Answer) {
+        if let Some(text) = self.unanswered.pop_front()
+            && answer.is_err()
+            && self.line.text().is_empty()
+        {
+            self.line = InputLine::new(text);
+        }
+    }
+}
 
 /// A program that takes only the commands of earlier releases gets their test message.
 pub(crate) fn prompt(ui: &UiState) -> Outcome {
     let command = HostCommand::Node(ui.node, NodeRequest::Rumor { text: String::new() });
     if !ui.host.takes(&command) {
         return Outcome::Send(HostCommand::Node(ui.node, NodeRequest::Publish));
+    }
+    if ui.is_single() {
+        return Outcome::Chat;
     }
     Outcome::Prompt(PopUp::new(format!("Spread a rumor from {}", ui.snapshot.node_name(ui.node)), command))
 }

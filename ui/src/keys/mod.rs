@@ -191,11 +191,11 @@ pub(crate) enum Scope {
     Views(&'static [ViewId]),
     /// On a stage, where it overrides the default keys of the first view.
     Stage,
-    /// While the user types a filter, a command or an amount.
+    /// While the user types a filter, a command, a rumor or an amount.
     Input,
     /// While the user types a command.
     CommandLine,
-    /// While the user types any text: a filter, a command, or a field of a pop-up.
+    /// While the user types any text: a filter, a command, a rumor, or a field of a pop-up.
     Text,
     /// While a pop-up is open.
     PopUp,
@@ -229,6 +229,8 @@ pub(crate) enum InputMode {
     Help,
     Filter,
     Command,
+    /// The line below the rumors of a single node.
+    Rumor,
     /// The amount of a payment in a copy of blocks.
     Amount,
     /// The text in the panel `hash`. The arrows still go from step to step.
@@ -242,7 +244,7 @@ pub(crate) enum InputMode {
 impl InputMode {
     /// Whether any character can be typed.
     pub(crate) const fn takes_text(self) -> bool {
-        matches!(self, Self::Filter | Self::Command | Self::Amount | Self::HashedText | Self::Form)
+        matches!(self, Self::Filter | Self::Command | Self::Rumor | Self::Amount | Self::HashedText | Self::Form)
     }
 }
 
@@ -255,9 +257,9 @@ impl KeyBinding {
         match (self.scope, mode) {
             (Scope::Everywhere, InputMode::View(_) | InputMode::Stage | InputMode::Help)
             | (Scope::Stage, InputMode::Stage)
-            | (Scope::Input, InputMode::Filter | InputMode::Command | InputMode::Amount)
+            | (Scope::Input, InputMode::Filter | InputMode::Command | InputMode::Rumor | InputMode::Amount)
             | (Scope::CommandLine, InputMode::Command)
-            | (Scope::Text, InputMode::Filter | InputMode::Command | InputMode::Amount | InputMode::Form)
+            | (Scope::Text, InputMode::Filter | InputMode::Command | InputMode::Rumor | InputMode::Amount | InputMode::Form)
             | (Scope::PopUp, InputMode::PopUp | InputMode::Form)
             | (Scope::Number, InputMode::PopUp) => true,
             (Scope::Stage, InputMode::HashedText) => matches!(self.action, Action::PreviousStep | Action::NextStep),
@@ -297,7 +299,7 @@ pub(crate) fn view_names(views: &[ViewId]) -> String {
 #[derive(Clone, Debug)]
 pub struct KeyMap(Vec<KeyBinding>);
 
-/// It leaves a text field or a pop-up, and quits everywhere else.
+/// Ctrl-C leaves a text field or a pop-up. It quits everywhere else, and in the line for rumors, which stays open for long.
 pub(crate) const CONTROL_C: Key = Key { code: KeyCode::Char('c'), control: true };
 
 impl Default for KeyMap {

@@ -1,7 +1,8 @@
 //! A relayed message as a row: what it is in words, the path that it took, and how far it has spread.
 
+use super::payments;
 use super::peer_details::drops;
-use super::{payments, rumors};
+use super::rumors::{self, RumorRow};
 use crate::canvas::layout;
 use crate::canvas::line_writer::{width, wrap};
 use crate::state::{RenderContext, UiState};
@@ -12,6 +13,10 @@ use rumormill_scenario::values::format;
 
 /// Columns of a label in the details.
 const LABEL: usize = 13;
+/// Columns of a time with tenths of a second.
+const MOMENT: usize = 8;
+/// Columns of the symbol of a row, with a space on each side.
+const SYMBOL: u16 = 3;
 /// Columns of the longest path that is shown in full.
 const MAX_PATH: usize = 44;
 /// Columns of a sentence, beyond which the path would be too far from it.
@@ -61,26 +66,47 @@ pub(super) fn payment_of<'a>(ui: &'a UiState, relay: &Relay) -> Option<&'a Payme
     ui.summary.payments.get(&relay.key?).map(|payment| &**payment)
 }
 
-/// Returns the rows that it has taken. Only a rumor can take two. `is_short`: the list is a summary, whose times need no tenths of a
-/// second.
+/// Returns the rows that it has taken. Only a rumor can take several. `is_short`: the list is a summary, whose times need no tenths of
+/// a second.
 pub(super) fn draw_row(ctx: &mut RenderContext<'_>, area: Rect, relay: &Relay, is_short: bool) -> u16 {
-    let theme = ctx.theme;
-    let (time, time_columns) = if is_short { (ctx.ui.time(relay.at), ctx.time_columns()) } else { (ctx.ui.moment(relay.at), 8) };
     let sentence = sentence(ctx, relay);
-    let sender = ctx.ui.rumor_sender(relay);
-    let (symbol, style) = match sender {
-        _ if ctx.ui.play.deeds.is_yours(relay) => (ctx.glyphs.yours, theme.ok),
-        Some(sender) => (ctx.glyphs.yours, ctx.name_style(sender)),
-        None => (sentence.symbol, theme.label),
-    };
-    ctx.line(area).skip(1).right(time_columns, &time, theme.label).skip(1).put(symbol, style);
-
-    let rest = layout::left(layout::inset(area), time_columns as u16 + 3).1;
-    if let Some(sender) = sender {
-        return rumors::draw(ctx, rest, relay, sender);
+    let rest = draw_start(ctx, area, relay, sentence.symbol, is_short);
+    if ctx.ui.rumor_sender(relay).is_some() {
+        return RumorRow::quoted(ctx, relay, rest.width).draw(ctx, rest);
     }
     draw_columns(ctx, rest, relay, sentence, is_short);
     1
+}
+
+/// Draws the time and the symbol of a row, and returns the area beside them. Rumors and the user's own messages have a star instead.
+pub(super) fn draw_start(ctx: &mut RenderContext<'_>, area: Rect, relay: &Relay, symbol: &str, is_short: bool) -> Rect {
+    let theme = ctx.theme;
+    let time = if is_short { ctx.ui.time(relay.at) } else { ctx.ui.moment(relay.at) };
+    let (symbol, style) = match ctx.ui.rumor_sender(relay) {
+        _ if ctx.ui.play.deeds.is_yours(relay) => (ctx.glyphs.yours, theme.ok),
+        Some(sender) => (ctx.glyphs.yours, ctx.name_style(sender)),
+        None => (symbol, theme.label),
+    };
+
+    let columns = time_columns(ctx, is_short);
+    ctx.line(area).skip(1).right(columns, &time, theme.label).skip(1).put(symbol, style);
+    after_start(ctx, area, is_short)
+}
+
+/// The part of a row that its time and its symbol leave.
+pub(super) fn after_start(ctx: &RenderContext<'_>, area: Rect, is_short: bool) -> Rect {
+    layout::left(layout::inset(area), time_columns(ctx, is_short) as u16 + SYMBOL).1
+}
+
+fn time_columns(ctx: &RenderContext<'_>, is_short: bool) -> usize {
+    if is_short { ctx.time_columns() } else { MOMENT }
+}
+
+/// Divides the `room` of a row into the columns of its sentence and those of its path.
+pub(super) fn sentence_and_path(room: usize, is_single: bool) -> (usize, usize) {
+    let path = (room * if is_single { 45 } else { 55 } / 100).min(MAX_PATH);
+    let path = if room >= 2 * BLOCK_SENTENCE - 8 { path.min(room - BLOCK_SENTENCE) } else { path };
+    ((room - path).min(MAX_SENTENCE), path)
 }
 
 fn draw_columns(ctx: &mut RenderContext<'_>, rest: Rect, relay: &Relay, sentence: Sentence, is_short: bool) {
@@ -98,10 +124,8 @@ fn draw_columns(ctx: &mut RenderContext<'_>, rest: Rect, relay: &Relay, sentence
         (false, true) => 22,
         (false, false) => format::MILLIS_WIDTH + 1,
     };
-    let room = room.saturating_sub(spread);
-    let path = (room * if is_single { 45 } else { 55 } / 100).min(MAX_PATH);
-    let path = if room >= 2 * BLOCK_SENTENCE - 8 { path.min(room - BLOCK_SENTENCE) } else { path };
-    let (text, rest) = layout::left(rest, (room - path).min(MAX_SENTENCE) as u16);
+    let (text, path) = sentence_and_path(room.saturating_sub(spread), is_single);
+    let (text, rest) = layout::left(rest, text as u16);
     let (path, rest) = layout::left(rest, path as u16);
     // In a cluster, the path begins with the miner.
     if relay.kind == RelayKind::Block && !is_single && text.width < ROOM_FOR_MINER {

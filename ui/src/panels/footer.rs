@@ -47,6 +47,12 @@ const MENU: Offer = {
     Offer { actions: Some(&[Up, Down, Enter, Back]), names: &[(Enter, "do it"), (Back, "close")] }
 };
 
+/// The key hints while the line for rumors is open.
+const RUMOR: Offer = {
+    use Action::*;
+    Offer { actions: Some(&[Accept, CancelInput]), names: &[(Accept, "send"), (CancelInput, "stop typing")] }
+};
+
 /// Whether an action that the run supports would do anything at the moment.
 pub(crate) fn has_use(ui: &UiState, action: Action) -> bool {
     let snapshot = &ui.snapshot;
@@ -75,6 +81,7 @@ pub(crate) fn has_use(ui: &UiState, action: Action) -> bool {
 pub(crate) fn keys(ctx: &mut RenderContext<'_>, area: Rect, mode: InputMode, popup: Option<&PopUp>) {
     let offer = match mode {
         _ if ctx.ui.location.shows(Overlay::Menu) => MENU,
+        InputMode::Rumor => RUMOR,
         InputMode::View(ViewId::Messages) if ctx.ui.listening().is_some() => CONVERSATION,
         InputMode::View(view) if view.is_links(ctx.snapshot) => LINKS,
         _ => Offer { actions: main_actions(mode, ctx.ui.host.is_replay, ctx.ui.is_single(), ctx.ui.shows_diagram()), names: &[] },
@@ -195,7 +202,8 @@ pub(crate) fn messages(
 
 /// What the user of a single node can try first. Until it has a peer, the page says how to get one.
 fn suggestion(ctx: &RenderContext<'_>) -> Option<String> {
-    if !ctx.snapshot.is_own_node() || ctx.ui.play.has_acted || ctx.is_covered || ctx.ui.selected_node()?.peers.is_empty() {
+    let is_busy = ctx.is_covered || ctx.rumor_line.is_some();
+    if !ctx.snapshot.is_own_node() || ctx.ui.play.has_acted || is_busy || ctx.ui.selected_node()?.peers.is_empty() {
         return None;
     }
 

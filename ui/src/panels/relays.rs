@@ -1,9 +1,11 @@
 //! Relayed messages, one a row.
 
+use super::block_runs::{self, Row};
+use super::chat::Chat;
 use super::{feed, rumors};
-use crate::canvas::layout::{self, Size};
+use crate::canvas::layout;
 use crate::state::deeds::is_same;
-use crate::state::{Hit, RelayKey, RenderContext, UiState, relay_key};
+use crate::state::{Hit, RelayKey, RenderContext, UiState};
 use crate::widgets::frame::filter_note;
 use crate::widgets::list::Cursor;
 use ratatui::layout::Rect;
@@ -12,11 +14,12 @@ use rumormill_scenario::limits::MAX_SAMPLE_PAYMENT;
 use rumormill_scenario::state::model::{Node, NodeState, Payment, Relay, RelayKind};
 use std::borrow::Cow;
 use std::iter::successors;
+use std::ops::Range;
 use std::time::Duration;
 
 /// How long the latest thing that the user has sent stays at the top.
 const PINNED: Duration = Duration::from_secs(60);
-/// The same for a rumor, whose reader may be looking elsewhere.
+/// How long a rumor stays at the top of a cluster's list. Its reader may be looking elsewhere.
 const RUMOR_PINNED: Duration = Duration::from_secs(120);
 
 /// Whether a text contains another, ignoring the case of ASCII letters. It does not allocate, since it runs for each row and
@@ -93,6 +96,8 @@ pub(crate) struct Relays {
     is_short: bool,
     /// As of the last frame.
     rows: usize,
+    /// The keys of the rumors in the chat of the last frame, from the top down.
+    in_chat: Vec<Option<u64>>,
     pub cursor: Cursor<RelayKey>,
 }
 
@@ -100,6 +105,11 @@ impl Relays {
     /// The list of a first view.
     pub(crate) fn short() -> Self {
         Self { is_short: true, ..Self::default() }
+    }
+
+    /// Whether the rumors are in a chat above the other messages, and runs of blocks are folded. A filter finds each one instead.
+    fn has_chat(&self, ui: &UiState) -> bool {
+        self.is_short && ui.is_single() && self.filter.is_empty()
     }
 
     /// The matching messages. If the view shows one node, those that passed it.
@@ -113,6 +123,8 @@ impl Relays {
             }
         };
         let is_omitted = |relay: &Relay| match relay.kind {
+            // The user's older rumors would come back without their text.
+            RelayKind::Message if self.has_chat(ui) => !ui.snapshot.relays.iter().any(|listed| listed.key == relay.key),
             _ if ui.play.deeds.is_yours(relay) => false,
             RelayKind::Peers => true,
             RelayKind::Transaction if self.is_short => {
@@ -125,7 +137,7 @@ impl Relays {
             |relay: &Relay| self.kind.map_or_else(|| !self.filter.is_empty() || !is_omitted(relay), |kind| kind == relay.kind);
         let matches = |relay: &&Relay| is_kind(relay) && passed_node(relay) && matches(relay, &self.filter);
         let mut matching: Vec<&Relay> = with_yours(ui).into_iter().filter(matches).collect();
-        if self.is_short && self.filter.is_empty() {
+        if self.is_short && self.filter.is_empty() && !self.has_chat(ui) {
             rumors::thin_out(ui, &mut matching, self.rows);
         }
         if ui.is_single() {
@@ -139,17 +151,29 @@ impl Relays {
         {
             matching.shared_sort_by_key(|relay| !is_same(relay, latest));
         }
-        if self.is_short {
+        if self.is_short && !self.has_chat(ui) {
             let now = ui.snapshot.clock.elapsed;
             matching.shared_sort_by_key(|relay| ui.rumor_sender(relay).is_none() || now.saturating_sub(relay.at) >= RUMOR_PINNED);
         }
         matching
     }
 
-    /// The selected message.
-    pub(crate) fn selected<'a>(&self, ui: &'a UiState) -> Option<&'a Relay> {
+    /// What can be selected, from the top down.
+    fn list<'a>(&self, ui: &'a UiState) -> Vec<Row<'a>> {
         let matching = self.matching(ui);
-        matching.get(self.cursor.position(&matching, |relay| relay_key(relay))).copied()
+        if !self.has_chat(ui) {
+            return matching.into_iter().map(Row::new).collect();
+        }
+
+        let (rumors, others): (Vec<_>, Vec<_>) = matching.into_iter().partition(|relay| ui.rumor_sender(relay).is_some());
+        let shown = self.in_chat.iter().filter_map(|key| rumors.iter().copied().find(|relay| relay.key == *key));
+        shown.map(Row::new).chain(block_runs::fold(ui, &others)).collect()
+    }
+
+    /// The selected message, or the newest block of the selected run.
+    pub(crate) fn selected<'a>(&self, ui: &'a UiState) -> Option<&'a Relay> {
+        let list = self.list(ui);
+        list.get(self.cursor.position(&list, Row::key)).map(|row| row.relay)
     }
 
     /// The kind of the selected message.
@@ -169,48 +193,100 @@ impl Relays {
 
     /// Selects the message at a position of the list.
     pub(crate) fn select(&mut self, position: usize, ui: &UiState) {
-        self.cursor.select(position, &self.matching(ui), |relay| relay_key(relay));
+        self.cursor.select(position, &self.list(ui), Row::key);
     }
 
     pub(crate) fn step(&mut self, by: isize, ui: &UiState) {
-        self.cursor.step(by, &self.matching(ui), |relay| relay_key(relay));
+        self.cursor.step(by, &self.list(ui), Row::key);
     }
 
     pub(crate) fn draw(&mut self, ctx: &mut RenderContext<'_>, area: Rect) {
-        self.rows = area.height.saturating_sub(Size::of(ctx.buf.area).border_rows()).into();
-        let snapshot = ctx.snapshot;
-        let matching = self.matching(ctx.ui);
-        let (selected, visible) = self.cursor.visible(self.rows, &matching, |relay| relay_key(relay));
-        let through = if ctx.ui.is_single() { None } else { ctx.ui.shown_node() };
-        let note = ctx.join([
-            self.kind.map(|kind| kind.into_str().to_owned()),
-            through.map(|node| format!("through {}", snapshot.node_name(node))),
-            filter_note(&self.filter),
-        ]);
+        let note = self.note(ctx);
         let inside = ctx.frame(area, "Relayed messages", &note);
-        if matching.is_empty() {
-            let is_filtered = !self.filter.is_empty() || self.kind.is_some();
-            let none = match ctx.ui.selected_node().filter(|_| ctx.ui.here().one_node) {
-                Some(node) if node.state == NodeState::Syncing => "none yet: the blocks of a download are not listed",
-                _ => "none yet",
-            };
-            return ctx.placeholder(inside, if is_filtered { "no match; Esc clears the filter" } else { none });
+        self.rows = inside.height.into();
+
+        let chat = self.chat(ctx, inside);
+        self.in_chat = chat.keys();
+        let (above, below) = layout::top(inside, chat.height());
+
+        let list = self.list(ctx.ui);
+        let fixed = self.in_chat.len();
+        let (selected, visible) = self.cursor.visible_below(fixed, below.height.into(), &list, Row::key);
+        // While the user types, the keys don't apply to the selection.
+        ctx.active &= ctx.rumor_line.is_none();
+        chat.draw(ctx, above, selected);
+        if list.is_empty() {
+            return ctx.placeholder(below, self.placeholder(ctx.ui));
         }
 
-        // Second rows must neither crowd out the blocks nor push the selection out of sight.
-        let mut spare_rows = (self.rows / 3).min((visible.start + self.rows).saturating_sub(selected + 1)) as u16;
-        let mut rest = inside;
+        let drawn = self.draw_rows(ctx, below, &list, visible, selected);
+        ctx.mark_cut(&(drawn.start - fixed..drawn.end - fixed), list.len() - fixed);
+    }
+
+    /// What the list is narrowed to, for its frame.
+    fn note(&self, ctx: &RenderContext<'_>) -> String {
+        let through = if ctx.ui.is_single() { None } else { ctx.ui.shown_node() };
+        ctx.join([
+            self.kind.map(|kind| kind.into_str().to_owned()),
+            through.map(|node| format!("through {}", ctx.snapshot.node_name(node))),
+            filter_note(&self.filter),
+        ])
+    }
+
+    fn chat<'a>(&self, ctx: &RenderContext<'a>, inside: Rect) -> Chat<'a> {
+        let ui = ctx.ui;
+        if !self.has_chat(ui) {
+            return Chat::default();
+        }
+
+        let mut rumors = self.matching(ui);
+        rumors.retain(|relay| ui.rumor_sender(relay).is_some());
+        Chat::new(ctx, inside, &rumors)
+    }
+
+    /// Why the list is empty.
+    fn placeholder(&self, ui: &UiState) -> &'static str {
+        if !self.filter.is_empty() || self.kind.is_some() {
+            return "no match; Esc clears the filter";
+        }
+
+        let is_syncing = ui.here().one_node && ui.selected_node().is_some_and(|node| node.state == NodeState::Syncing);
+        if is_syncing { "none yet: the blocks of a download are not listed" } else { "none yet" }
+    }
+
+    /// Draws as many of the `visible` rows as fit, and returns their positions.
+    fn draw_rows(
+        &self,
+        ctx: &mut RenderContext<'_>,
+        area: Rect,
+        list: &[Row<'_>],
+        visible: Range<usize>,
+        selected: usize,
+    ) -> Range<usize> {
+        // Further lines of rumors must neither crowd out the blocks nor push the selection out of sight.
+        let rows = usize::from(area.height);
+        let mut spare_rows = (rows / 3).min((visible.start + rows).saturating_sub(selected + 1)) as u16;
+        let mut rest = area;
         let mut index = visible.start;
         while index < visible.end && !rest.is_empty() {
             let room = layout::top(rest, 1 + spare_rows).0;
-            let rows = feed::draw_row(ctx, room, &as_seen(ctx.ui, matching[index]), self.is_short);
-            let (at, below) = layout::top(rest, rows);
+            let height = self.draw_row(ctx, room, list[index]);
+            let (at, below) = layout::top(rest, height);
             ctx.finish_row(at, ctx.active && index == selected, Hit::Row(index));
 
-            spare_rows -= rows - 1;
+            spare_rows -= height - 1;
             rest = below;
             index += 1;
         }
-        ctx.mark_cut(&(visible.start..index), matching.len());
+        visible.start..index
+    }
+
+    /// Returns the lines that the row has taken.
+    fn draw_row(&self, ctx: &mut RenderContext<'_>, area: Rect, row: Row<'_>) -> u16 {
+        if row.is_run() {
+            row.draw_run(ctx, area);
+            return 1;
+        }
+        feed::draw_row(ctx, area, &as_seen(ctx.ui, row.relay), self.is_short)
     }
 }

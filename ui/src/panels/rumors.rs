@@ -1,16 +1,17 @@
-//! The rumors among the relayed messages: which of them a short list has room for, and their rows.
+//! The rumors among the relayed messages: their rows, and which of them a cluster's short list has room for.
 
 use super::feed::{self, Words};
 use crate::canvas::layout;
 use crate::canvas::line_writer::{width, wrap};
 use crate::state::{RenderContext, UiState};
 use ratatui::layout::Rect;
+use ratatui::style::Style;
 use rumormill_node::shared_sort::SharedSort;
 use rumormill_scenario::state::model::Relay;
 
 /// The most that a short list shows, however tall it is.
 const MAX_SHOWN: usize = 4;
-/// Columns between a text and its route.
+/// Columns between a text and its route, and in a chat between the sender and the text.
 const GAP: usize = 2;
 
 /// Leaves as many rumors as fill less than half of `rows`. Each sender's latest goes first, so that a flood doesn't hide the others.
@@ -32,37 +33,91 @@ pub(super) fn quoted(relay: &Relay) -> String {
     format!("\"{}\"", relay.note)
 }
 
-/// Draws a rumor into the first row of an area, and into the second if it needs that. Returns the rows that it has taken.
-pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, relay: &Relay, sender: &str) -> u16 {
-    let (name, style) = ctx.name(sender);
-    ctx.line(area).put(name, style);
-    let area = layout::left(area, width(name) as u16 + 1).1;
-
-    let columns = usize::from(area.width);
-    let route = route(ctx, relay, columns / 2);
-    let beside_route = columns.saturating_sub(feed::columns(&route) + GAP);
-
-    let text = quoted(relay);
-    let mut last_line = text.as_str();
-    let mut rows = 1;
-    let style = ctx.theme.title;
-    if width(&text) > beside_route && area.height > 1 {
-        let first_line = wrap(&text, columns)[0];
-        ctx.line(area).put(first_line, style);
-        last_line = text[first_line.len()..].trim_start();
-        rows = 2;
-    }
-
-    let (left, right) = layout::left(layout::row(area, rows - 1), beside_route as u16);
-    ctx.line(left).put(last_line, style);
-    feed::put(ctx, layout::left(right, GAP as u16).1, &route);
-    rows as u16
+/// A rumor with its sender and its route, laid out for a certain width.
+pub(super) struct RumorRow {
+    sender: (String, Style),
+    text: String,
+    route: Words,
+    /// Columns before the text.
+    indent: usize,
+    /// Columns of the text in all lines but the last.
+    columns: usize,
+    /// The column of the route, counted from the start of the text. A longer text pushes it to the right.
+    route_column: usize,
 }
 
-/// A single node only knows the peer that a rumor has come through.
+impl RumorRow {
+    /// A row among other messages, which has the text in quotes and the route at its right edge.
+    pub(super) fn quoted(ctx: &RenderContext<'_>, relay: &Relay, room: u16) -> Self {
+        let sender = sender(ctx, relay);
+        let indent = width(&sender.0) + 1;
+        let columns = usize::from(room).saturating_sub(indent);
+        Self { sender, text: quoted(relay), route: route(ctx, relay, columns / 2), indent, columns, route_column: columns }
+    }
+
+    /// A row of a chat, whose senders are padded to `names` columns. Its route lines up with those of the other messages.
+    pub(super) fn in_chat(ctx: &RenderContext<'_>, relay: &Relay, room: u16, names: usize) -> Self {
+        let sender = sender(ctx, relay);
+        let indent = width(&sender.0).max(names) + GAP;
+        let columns = usize::from(room).saturating_sub(indent);
+        let (sentence, _) = feed::sentence_and_path(room.into(), true);
+        let route_column = sentence.saturating_sub(indent);
+
+        // In a narrow panel, the text matters more.
+        let mut route = route(ctx, relay, columns / 2);
+        if feed::columns(&route) > columns / 2 {
+            route.clear();
+        }
+        Self { sender, text: relay.note.clone(), route, indent, columns, route_column }
+    }
+
+    /// The rows that it needs to be read in full.
+    pub(super) fn height(&self) -> usize {
+        let lines = wrap(&self.text, self.columns);
+        let displaces_route = lines.last().is_some_and(|last| width(last) > self.beside_route());
+        lines.len() + usize::from(displaces_route)
+    }
+
+    /// Columns of the text in the last line.
+    fn beside_route(&self) -> usize {
+        if self.route.is_empty() { self.columns } else { self.columns.saturating_sub(feed::columns(&self.route) + GAP) }
+    }
+
+    /// Draws as much of the text as the area has rows for. Returns the rows that it has taken.
+    pub(super) fn draw(&self, ctx: &mut RenderContext<'_>, area: Rect) -> u16 {
+        let style = ctx.theme.title;
+        let (name, name_style) = &self.sender;
+        ctx.line(area).put(name, *name_style);
+
+        let area = layout::left(area, self.indent as u16).1;
+        let last_row = self.height().min(area.height.into()).saturating_sub(1);
+        let mut rest = self.text.trim();
+        for row in 0..last_row {
+            let line = wrap(rest, self.columns)[0];
+            ctx.line(layout::row(area, row)).put(line, style);
+            rest = rest[line.len()..].trim_start();
+        }
+
+        let text_columns = width(rest).max(self.route_column.saturating_sub(GAP)).min(self.beside_route());
+        let (left, right) = layout::left(layout::row(area, last_row), text_columns as u16);
+        ctx.line(left).put(rest, style);
+        feed::put(ctx, layout::left(right, GAP as u16).1, &self.route);
+        last_row as u16 + 1
+    }
+}
+
+/// The name that a rumor claims to come from, and its color.
+pub(super) fn sender(ctx: &RenderContext<'_>, relay: &Relay) -> (String, Style) {
+    feed::named(ctx, ctx.ui.rumor_sender(relay).unwrap_or_default())
+}
+
+/// A single node only knows the peer that a rumor has come through, or the peers that it has sent its own to.
 fn route(ctx: &RenderContext<'_>, relay: &Relay, room: usize) -> Words {
     match &relay.path[..] {
-        [peer, _] if ctx.ui.is_single() => vec![("via ".to_owned(), ctx.theme.label), feed::named(ctx, peer)],
+        [peer, own] if ctx.ui.is_single() => {
+            let arrow = (format!(" {} ", ctx.glyphs.arrow), ctx.theme.label);
+            vec![feed::named(ctx, peer), arrow, feed::named(ctx, own)]
+        }
         _ => feed::path_of(ctx, relay, room),
     }
 }

@@ -30,6 +30,7 @@ use crate::view_id::{Panel, ViewId};
 use deeds::{Deeds, latest_view};
 use density::Density;
 use impairments::Impairments;
+use input_line::InputLine;
 use listening::Listening;
 use location::{Location, Screen, Visit};
 use networks::Networks;
@@ -508,6 +509,8 @@ pub(crate) struct RenderContext<'a> {
     pub selection: Option<Rect>,
     /// The cell of the cursor in the text field that was drawn last, which is the topmost one. Empty without a field.
     pub cursor: Rect,
+    /// The rumor that the user of a single node is typing.
+    pub rumor_line: Option<&'a InputLine>,
     /// The frame of the panel that is being drawn.
     pub last_frame: DrawnFrame,
     pub spotlight: Spotlight<'a>,

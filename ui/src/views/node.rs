@@ -25,7 +25,7 @@ use rumormill_scenario::state::model::{Node, NodeState};
 use rumormill_scenario::values::format;
 
 const PEERS: Panel = 0;
-const RELAYS: Panel = 1;
+pub(crate) const RELAYS: Panel = 1;
 const EVENTS: Panel = 2;
 const BANDWIDTH: Panel = 3;
 const CHAIN: Panel = 4;
@@ -181,14 +181,24 @@ impl View for NodePage {
     }
 
     /// During a download, its map takes the place of the messages, of which there are few. These take that of the cards.
+    /// Somebody who types rumors needs the room for them more than the map, and on a small screen more than the cards.
     fn areas(&self, ctx: &RenderContext<'_>, area: Rect) -> Vec<(Panel, Rect)> {
-        let is_downloading =
-            ctx.ui.selected_node().is_some_and(|node| has_long_download(node) && downloads::Map::of(ctx, node).is_some());
+        let is_chatting = ctx.rumor_line.is_some();
+        let is_downloading = !is_chatting
+            && ctx.ui.selected_node().is_some_and(|node| has_long_download(node) && downloads::Map::of(ctx, node).is_some());
         let [large, low] = if is_downloading { [DOWNLOAD, RELAYS] } else { [RELAYS, CHAIN] };
         let size = Size::of(ctx.buf.area);
         let table = rows(ctx.ui.peer_room.rows(), size.border_rows() + 1);
         if size != Size::Full {
-            let Stack { top, relays, events, bandwidth, chain } = Stack::new(ctx, area, table);
+            let mut stack = Stack::new(ctx, area, table);
+            // The rule below the rumors needs a row.
+            if ctx.ui.is_single() && !ctx.ui.rumor_senders.is_empty() {
+                stack.give_row_to_relays();
+            }
+            if is_chatting {
+                stack.give_chain_to_relays();
+            }
+            let Stack { top, relays, events, bandwidth, chain } = stack;
             return vec![(PEERS, top), (large, relays), (EVENTS, events), (BANDWIDTH, bandwidth), (low, chain)];
         }
         let (rest, chain) = layout::bottom(area, cards::height(ctx, area));

@@ -142,6 +142,17 @@ impl<K: PartialEq> Cursor<K> {
 
     /// The position of the selected item, and the visible ones in a list of `rows` rows.
     pub(crate) fn visible<T>(&mut self, rows: usize, items: &[T], key: impl Fn(&T) -> K) -> (usize, Range<usize>) {
+        self.visible_below(0, rows, items, key)
+    }
+
+    /// Like [`visible`](Self::visible), for a list whose first `fixed` items don't scroll. They are neither in `rows` nor in the range.
+    pub(crate) fn visible_below<T>(
+        &mut self,
+        fixed: usize,
+        rows: usize,
+        items: &[T],
+        key: impl Fn(&T) -> K,
+    ) -> (usize, Range<usize>) {
         let position = self.position(items, &key);
         // The list follows a selected item that newer ones push down.
         if self.selected.is_some() {
@@ -150,7 +161,8 @@ impl<K: PartialEq> Cursor<K> {
             self.selected = items.get(position).map(key);
         }
         self.position = position;
-        (position, self.scroll.visible_with(position, rows, items.len()))
+        let visible = self.scroll.visible_with(position.saturating_sub(fixed), rows, items.len().saturating_sub(fixed));
+        (position, fixed + visible.start..fixed + visible.end)
     }
 }
 

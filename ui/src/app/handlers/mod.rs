@@ -35,7 +35,7 @@ pub(super) enum Handler {
     /// Whatever depends on the open view: [`View::perform`](crate::views::View::perform). Views pass the keys of faults on to
     /// `input::fault_keys`, with what they have selected.
     View,
-    /// A command or a filter.
+    /// A command, a filter or a rumor.
     Typing,
     PopUp,
     /// Opens the list of problems, which then gets every action first.

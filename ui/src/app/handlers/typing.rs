@@ -1,20 +1,25 @@
-//! The text that the user types into the last line: a command or a filter.
+//! The text that the user types: a command or a filter in the last line, or the rumors of a single node.
 //!
-//! A command takes effect when it is accepted. A filter follows each key, so cancelling it applies the empty text.
+//! A command takes effect when it is accepted. A filter follows each key, so cancelling it applies the empty text. The line
+//! for rumors stays open after each one.
 
 use super::pages::Pages;
 use crate::input::command_line::{self, CommandLine};
 use crate::input::outcome::Outcome;
+use crate::input::rumor::RumorLine;
 use crate::keys::{Action, InputMode};
 use crate::panels::footer;
 use crate::state::input_line::InputLine;
 use crate::state::{RenderContext, UiState};
+use crate::views::node;
 use ratatui::layout::Rect;
+use rumormill_scenario::state::model::Answer;
 
 enum Text {
     /// Its line is in [`Typing::command_line`].
     Command,
     Filter(InputLine),
+    Rumor(RumorLine),
 }
 
 #[derive(Default)]
@@ -33,7 +38,31 @@ impl Typing {
         Some(match self.text.as_ref()? {
             Text::Command => InputMode::Command,
             Text::Filter(_) => InputMode::Filter,
+            Text::Rumor(_) => InputMode::Rumor,
         })
+    }
+
+    /// Opens the line for rumors in the Node view, which has to be shown. A filter of its panel would hide them.
+    pub(crate) fn open_rumor_line(&mut self, pages: &mut Pages, ui: &mut UiState) {
+        ui.set_focus(node::RELAYS);
+        if let Some(filter) = pages.filter(ui) {
+            filter.clear();
+        }
+        self.text = Some(Text::Rumor(RumorLine::default()));
+    }
+
+    /// The rumor that the user is typing, which its panel draws.
+    pub(crate) const fn rumor_line(&self) -> Option<&InputLine> {
+        match &self.text {
+            Some(Text::Rumor(rumor)) => Some(&rumor.line),
+            _ => None,
+        }
+    }
+
+    pub(crate) fn on_answer(&mut self, answer: &Answer) {
+        if let Some(Text::Rumor(rumor)) = &mut self.text {
+            rumor.on_answer(answer);
+        }
     }
 
     pub(crate) fn perform(&mut self, action: Action, pages: &mut Pages, ui: &mut UiState) -> Outcome {
@@ -74,12 +103,14 @@ impl Typing {
                     line.text().clone_into(filter);
                 }
             }
+            Some(Text::Rumor(rumor)) => change(&mut rumor.line),
             None => {}
         }
     }
 
     fn accept(&mut self, pages: &mut Pages, ui: &mut UiState) -> Outcome {
-        let outcome = match &self.text {
+        let outcome = match &mut self.text {
+            Some(Text::Rumor(rumor)) => return rumor.send(ui.node),
             Some(Text::Command) => command_line::run(self.command_line.accept(), ui).unwrap_or_else(Outcome::Rejected),
             Some(Text::Filter(_)) => {
                 pages.view(ui).focused(ui);
@@ -96,7 +127,7 @@ impl Typing {
         self.text = None;
     }
 
-    /// Draws the text into the last line, and the candidates for a command over the page.
+    /// Draws the last line, and the candidates for a command over the page.
     pub(crate) fn draw(&self, ctx: &mut RenderContext<'_>, last_line: Rect, page: Rect, mode: InputMode) {
         match &self.text {
             Some(Text::Command) => {
@@ -104,6 +135,7 @@ impl Typing {
                 self.command_line.draw(ctx, page);
             }
             Some(Text::Filter(line)) => footer::input(ctx, last_line, "/", line, mode),
+            Some(Text::Rumor(_)) => footer::keys(ctx, last_line, mode, None),
             None => {}
         }
     }

@@ -77,6 +77,7 @@ fn open_with_all_nodes(app: &mut App, view: ViewId) {
 }
 
 mod answers;
+mod block_runs;
 mod colors;
 mod compat;
 mod conversation;

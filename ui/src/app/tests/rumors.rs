@@ -2,10 +2,12 @@
 
 use super::dozen::{node_with_peers, screen, showing};
 use super::*;
+use crate::keys::CONTROL_C;
 use rumormill_node::chain::Hash256;
 use rumormill_node::proto::rumor::MAX_LENGTH;
 use rumormill_node::proto::{ConnectionId, Event};
 use rumormill_scenario::state::limits::RELAYS;
+use rumormill_scenario::state::model::{Answer, Began, HostReport, Receipt, Refusal, RelayKind, Sent};
 use rumormill_scenario::testing::run::{Run, id, transaction};
 
 const SMALL: (u16, u16) = (80, 24);
@@ -22,12 +24,30 @@ fn hear(run: &mut Run, millis: u64, origin: u32, text: &str) {
     run.event(millis, 0, Event::Rumor { id: message, origin: id(origin), text: text.to_owned() });
 }
 
+/// Shows a snapshot that brings the host's next answer.
+fn answer(app: &mut App, mut snapshot: RunSnapshot, answer: Answer) {
+    snapshot.host = Arc::clone(&app.ui.host_status);
+    Arc::make_mut(&mut snapshot.host).update(HostReport::Answer(answer));
+    show(app, snapshot);
+}
+
+/// The dashboard of a node whose user has pressed `M`.
+fn chatting(run: &mut Run) -> App {
+    let mut app = showing(run.run_snapshot(60_000));
+    press(&mut app, "M");
+    app
+}
+
+fn typed(app: &App) -> &str {
+    app.typing.rumor_line().expect("the line is open").text()
+}
+
 fn rumor(node: u32, text: &str) -> Option<HostCommand> {
     Some(HostCommand::Node(node, NodeRequest::Rumor { text: text.to_owned() }))
 }
 
 #[test]
-fn rumor_stays_above_blocks_and_other_messages_for_two_minutes() {
+fn rumor_stays_above_blocks_and_other_messages() {
     let mut run = node_with_peers(2);
     hear(&mut run, 1_000, 2, "can you hear me?");
     for number in 1..=RELAYS[3] as u64 {
@@ -35,14 +55,13 @@ fn rumor_stays_above_blocks_and_other_messages_for_two_minutes() {
         run.mined(2_000 + number, 0, number, number);
     }
 
-    let page = screen(&mut showing(run.run_snapshot(120_999)), SMALL);
-    let row = page.lines().find(|row| row.contains("★ :8002 \"can you hear me?\""));
-    assert!(row.is_some_and(|row| row.ends_with("via :8001")), "{page}");
+    let mut app = showing(run.run_snapshot(600_000));
+    let page = screen(&mut app, SMALL);
+    let row = page.lines().find(|row| row.contains("★ :8002  can you hear me?"));
+    assert!(row.is_some_and(|row| row.ends_with(":8001 → you")), "{page}");
 
-    let mut app = showing(run.run_snapshot(121_000));
-    assert!(!screen(&mut app, SMALL).contains("hear me"));
     press(&mut app, "4/hear\n");
-    assert!(screen(&mut app, SMALL).contains("can you hear me?"));
+    assert!(screen(&mut app, SMALL).contains("\"can you hear me?\""));
 }
 
 #[test]
@@ -57,7 +76,7 @@ fn flood_leaves_the_blocks_and_the_rumors_of_others() {
 
     for size in [SMALL, (130, 40), (200, 55)] {
         let page = screen(&mut showing(run.run_snapshot(3_000)), size);
-        for part in ["\"hello\"", "buy now", "■ block 1", "■ block 2"] {
+        for part in ["hello", "buy now", "■ block 1", "■ block 2"] {
             assert!(page.contains(part), "{part} in\n{page}");
         }
     }
@@ -73,7 +92,7 @@ fn flood_in_many_names_is_bounded_too() {
 
     let snapshot = run.run_snapshot(3_000);
     assert_eq!(snapshot.rumor_senders.len(), 72);
-    assert_eq!(screen(&mut showing(snapshot), (200, 55)).matches("buy now").count(), 4);
+    assert_eq!(screen(&mut showing(snapshot), (200, 55)).matches("buy now").count(), 11);
 }
 
 #[test]
@@ -83,7 +102,7 @@ fn longest_rumor_fits_a_small_screen() {
 
     let page = screen(&mut showing(run.run_snapshot(2_000)), SMALL);
     assert_eq!(page.matches("word").count(), MAX_LENGTH / 5, "{page}");
-    assert!(page.contains("via :8001"), "{page}");
+    assert!(page.contains(":8001 → you"), "{page}");
 }
 
 #[test]
@@ -92,7 +111,7 @@ fn rumor_neither_controls_the_terminal_nor_speaks_for_the_user() {
     hear(&mut run, 1_000, 0, "a\x1b[2J\nb");
 
     let page = screen(&mut showing(run.run_snapshot(2_000)), SMALL);
-    assert!(page.contains("★ someone \"a\u{fffd}[2J\u{fffd}b\""), "{page}");
+    assert!(page.contains("★ someone  a\u{fffd}[2J\u{fffd}b"), "{page}");
 }
 
 #[test]
@@ -118,4 +137,147 @@ fn text_that_is_too_long_can_be_shortened() {
     press_code(&mut app, KeyCode::Backspace);
     assert_eq!(press(&mut app, "\n"), rumor(0, &longest));
     assert_eq!(press(&mut app, &format!(":publish {longest}q\n")), None);
+}
+
+#[test]
+fn second_line_is_a_rumor_too() {
+    let mut app = showing(node_with_peers(1).run_snapshot(1_000));
+    assert_eq!(press(&mut app, "Mhello there\n"), rumor(0, "hello there"));
+    assert_eq!(press(&mut app, "one more q"), None);
+    assert_eq!(press(&mut app, "uestion\n"), rumor(0, "one more question"));
+
+    press_code(&mut app, KeyCode::Esc);
+    assert_eq!(press(&mut app, "q"), Some(HostCommand::Playback(PlaybackRequest::Quit)));
+}
+
+#[test]
+fn chat_is_above_the_line_and_the_other_messages_are_below_it() {
+    let mut run = node_with_peers(2);
+    run.mined(400, 0, 1, 1);
+    hear(&mut run, 1_000, 1, "is this thing on?");
+    hear(&mut run, 2_000, 2, "a longer line, which goes on until it has no more room beside its route at all");
+    hear(&mut run, 3_000, 1, "loud and clear");
+    run.mined(4_000, 0, 2, 2);
+
+    let mut app = chatting(&mut run);
+    press(&mut app, "that is what a reorg does");
+    let mut pages = [(130, 40), SMALL, (40, 8)].map(|size| screen(&mut app, size)).concat();
+    press_code(&mut app, KeyCode::Esc);
+    pages.push_str(&screen(&mut app, SMALL));
+    insta::assert_snapshot!("chat", pages);
+}
+
+#[test]
+fn line_opens_in_sight_from_anywhere() {
+    for keys in ["6", "?", "!", "f", "Z", "w/nothing\n"] {
+        let mut app = showing(node_with_peers(1).run_snapshot(1_000));
+        press(&mut app, &format!("{keys}Mhello"));
+        for size in [(130, 40), SMALL, (60, 15), (20, 4)] {
+            let page = screen(&mut app, size);
+            assert!(page.contains("› hello"), "after {keys:?}:\n{page}");
+        }
+    }
+}
+
+#[test]
+fn clicks_leave_the_line_open_and_ctrl_c_quits() {
+    let mut app = chatting(&mut node_with_peers(1));
+    let focus = app.ui.focus();
+    press(&mut app, "half a thought");
+    screen(&mut app, SMALL);
+    for row in 0..SMALL.1 - 1 {
+        app.command_for(&Input::Click { column: 22, row }.into());
+    }
+
+    assert_eq!(typed(&app), "half a thought");
+    assert_eq!(app.ui.focus(), focus);
+    assert_eq!(app.command_for(&Input::Key(CONTROL_C).into()), Some(HostCommand::Playback(PlaybackRequest::Quit)));
+}
+
+#[test]
+fn line_sends_neither_nothing_nor_too_much() {
+    let mut app = chatting(&mut node_with_peers(1));
+    assert_eq!(press(&mut app, "\n"), None);
+    assert_eq!(press(&mut app, "  \n"), None);
+
+    let longest = "漢".repeat(MAX_LENGTH);
+    assert_eq!(press(&mut app, &format!("{longest}q\n")), None);
+    let page = screen(&mut app, SMALL);
+    assert!(page.contains("1 too many"), "{page}");
+    assert!(page.contains("this one has 81"), "{page}");
+
+    press_code(&mut app, KeyCode::Backspace);
+    assert_eq!(press(&mut app, "\n"), rumor(0, &longest));
+}
+
+#[test]
+fn pasted_lines_wait_for_enter() {
+    let mut app = chatting(&mut node_with_peers(1));
+    assert_eq!(app.command_for(&Input::Paste("one\nquestion\n".to_owned()).into()), None);
+    assert_eq!(press(&mut app, "\n"), rumor(0, "one question"));
+}
+
+#[test]
+fn refused_rumor_returns_to_an_empty_line() {
+    let refusal = || Err(Refusal::Impossible("the node is busy".to_owned()));
+    let mut run = node_with_peers(1);
+    let mut app = chatting(&mut run);
+    press(&mut app, "first\nsecond\n");
+
+    answer(&mut app, run.run_snapshot(61_000), Ok(Receipt::plain("sent")));
+    assert_eq!(typed(&app), "");
+    answer(&mut app, run.run_snapshot(62_000), refusal());
+    assert_eq!(typed(&app), "second");
+    assert!(screen(&mut app, SMALL).contains("the node is busy"));
+
+    press(&mut app, "\nthird");
+    answer(&mut app, run.run_snapshot(63_000), refusal());
+    assert_eq!(typed(&app), "third");
+}
+
+#[test]
+fn longest_rumor_of_wide_characters_can_be_read_on_a_small_screen() {
+    let mut run = node_with_peers(1);
+    hear(&mut run, 1_000, 1, &"漢".repeat(MAX_LENGTH));
+
+    let page = screen(&mut showing(run.run_snapshot(2_000)), SMALL);
+    assert_eq!(page.matches('漢').count(), MAX_LENGTH, "{page}");
+}
+
+#[test]
+fn long_chat_leaves_no_rows_without_text() {
+    let mut run = node_with_peers(1);
+    let mut app = chatting(&mut run);
+    for number in 0..12 {
+        let millis = 61_000 + number;
+        let message = Hash256(transaction(millis).0);
+        run.event(millis, 0, Event::Published { id: message, topic: "a".into(), kind: "b".into(), bytes: 1, from: None });
+        run.event(millis, 0, Event::Rumor { id: message, origin: id(0), text: format!("line {number}") });
+
+        let began = Began::Sent(Sent::Known { kind: RelayKind::Message, id: message });
+        answer(&mut app, run.run_snapshot(millis), Ok(Receipt { text: String::new(), began }));
+    }
+
+    let page = screen(&mut app, (130, 40));
+    assert!(page.contains("you  line 11"), "{page}");
+    assert!(!page.contains("★ your message"), "{page}");
+}
+
+#[test]
+fn selection_goes_from_the_chat_to_the_other_messages() {
+    let mut run = node_with_peers(1);
+    hear(&mut run, 1_000, 1, "first");
+    hear(&mut run, 2_000, 1, "second");
+    for height in 1..=30 {
+        run.mined(2_000 + height, 0, height, height);
+    }
+
+    let mut app = showing(run.run_snapshot(3_000));
+    screen(&mut app, SMALL);
+    for (keys, expected) in [("w", "first"), ("j", "second"), ("j", "block 30"), ("G", "block 1 "), ("g", "first")] {
+        press(&mut app, keys);
+        let page = screen(&mut app, SMALL);
+        assert!(page.lines().any(|row| row.starts_with('▎') && row.contains(expected)), "{expected}:\n{page}");
+        assert!(page.contains("second"), "{page}");
+    }
 }

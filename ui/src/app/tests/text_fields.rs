@@ -28,6 +28,7 @@ fn stage_with(panel: &str) -> RunSnapshot {
 /// A dashboard for each kind of field, which is open and empty.
 fn fields() -> Vec<App> {
     let cluster = snapshots::snapshot(snapshots::TICK).into_run();
+    let single = dozen::node_with_peers(1).run_snapshot(1_000);
     let mut fields = Vec::new();
     for (run, keys, mode) in [
         (&cluster, ":", InputMode::Command),
@@ -36,6 +37,8 @@ fn fields() -> Vec<App> {
         (&cluster, "O/", InputMode::Filter),
         (&cluster, "$", InputMode::Form),
         (&cluster, "3a", InputMode::Form),
+        (&cluster, "M", InputMode::Form),
+        (&single, "M", InputMode::Rumor),
         (&*TAMPERING, "e", InputMode::Amount),
         (&*HASHING, "", InputMode::HashedText),
     ] {
@@ -162,6 +165,9 @@ fn form_on_a_tiny_screen_has_a_cursor() {
 #[test]
 fn ctrl_c_leaves_a_field_as_esc_does_and_then_quits() {
     for (mut interrupted, mut escaped) in fields().into_iter().zip(fields()) {
+        if interrupted.input_mode() == InputMode::Rumor {
+            continue;
+        }
         assert_eq!(send(&mut interrupted, "q\x03"), []);
         send(&mut escaped, "q\x1b");
         assert_eq!(page(&mut interrupted), page(&mut escaped));

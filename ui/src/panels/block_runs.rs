@@ -1,0 +1,89 @@
+//! Folds consecutive blocks that have nothing to tell into one row of a single node's list.
+
+use super::feed;
+use crate::state::{RelayKey, RenderContext, UiState, relay_key};
+use ratatui::layout::Rect;
+use rumormill_scenario::state::model::{BlockPlace, Relay, RelayKind};
+
+/// Why a block needs no row of its own. All blocks of a run have the same reason.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Reason {
+    Empty,
+    /// The snapshot's chain no longer reaches back to it, so its contents are unknown.
+    Forgotten,
+}
+
+impl Reason {
+    fn of(ui: &UiState, relay: &Relay) -> Option<Self> {
+        // Somebody who has asked for a block wants to see where it went.
+        if relay.kind != RelayKind::Block || ui.play.deeds.is_yours(relay) {
+            return None;
+        }
+
+        let chain = &ui.snapshot.chain;
+        let Some(block) = chain.iter().rev().find(|block| relay.is_of(block)) else {
+            let lowest = chain.iter().map(|block| block.height).min()?;
+            return (relay.height? < lowest).then_some(Self::Forgotten);
+        };
+        let is_known_to_be_empty = block.size > 0 && block.transactions == 0;
+        (is_known_to_be_empty && block.place != BlockPlace::Stale).then_some(Self::Empty)
+    }
+}
+
+/// A row of the list: one message, or a run of blocks.
+#[derive(Clone, Copy)]
+pub(super) struct Row<'a> {
+    /// The message, or the newest block of the run.
+    pub relay: &'a Relay,
+    /// The oldest block of a run.
+    start: Option<&'a Relay>,
+}
+
+impl<'a> Row<'a> {
+    pub(super) const fn new(relay: &'a Relay) -> Self {
+        Self { relay, start: None }
+    }
+
+    /// A run grows at its newest end, so its oldest block identifies it.
+    pub(super) fn key(&self) -> RelayKey {
+        relay_key(self.oldest())
+    }
+
+    fn oldest(&self) -> &'a Relay {
+        self.start.unwrap_or(self.relay)
+    }
+
+    pub(super) const fn is_run(&self) -> bool {
+        self.start.is_some()
+    }
+
+    /// Draws `blocks 54 to 59, empty`.
+    pub(super) fn draw_run(&self, ctx: &mut RenderContext<'_>, area: Rect) {
+        let theme = ctx.theme;
+        let [first, last] = [self.oldest(), self.relay].map(|block| block.height.unwrap_or_default());
+        let remark = if Reason::of(ctx.ui, self.relay) == Some(Reason::Empty) { ", empty" } else { "" };
+
+        let rest = feed::draw_start(ctx, area, self.relay, ctx.glyphs.message, true);
+        ctx.line(rest).put(&format!("blocks {first} to {last}"), theme.title).put(remark, theme.label);
+    }
+}
+
+/// The rows of some messages, with one for each run of blocks.
+pub(super) fn fold<'a>(ui: &UiState, newest_first: &[&'a Relay]) -> Vec<Row<'a>> {
+    let mut rows: Vec<Row<'a>> = Vec::new();
+    let mut previous = None;
+    for &relay in newest_first {
+        let reason = Reason::of(ui, relay);
+        let is_alike = reason.is_some() && reason == previous;
+        match rows.last_mut() {
+            Some(row) if is_alike && is_just_below(relay, row.oldest()) => row.start = Some(relay),
+            _ => rows.push(Row::new(relay)),
+        }
+        previous = reason;
+    }
+    rows
+}
+
+fn is_just_below(lower: &Relay, upper: &Relay) -> bool {
+    lower.height.zip(upper.height).is_some_and(|(lower, upper)| upper.checked_sub(lower) == Some(1))
+}

@@ -1,0 +1,171 @@
+//! The rumors of a single node as a chat: the last ones, oldest first, then the line for the next one, and a rule.
+
+use super::feed;
+use super::rumors::{self, RumorRow};
+use crate::canvas::layout;
+use crate::canvas::line_writer::width;
+use crate::state::input_line::InputLine;
+use crate::state::{Hit, RenderContext};
+use ratatui::layout::Rect;
+use rumormill_node::proto::rumor::MAX_LENGTH;
+use rumormill_scenario::state::model::Relay;
+
+/// Rows for rumors in a panel of the usual height. A taller one gives them a third of its rows.
+const USUAL_ROWS: usize = 6;
+/// Columns to which short names are padded at most, so that one long name doesn't take the room of all texts.
+const MAX_PADDED_NAME: usize = 8;
+
+/// A rumor that the chat has room for.
+struct Entry<'a> {
+    relay: &'a Relay,
+    row: RumorRow,
+    height: u16,
+}
+
+/// The upper part of the panel with the relayed messages. It is empty until there is a rumor, or the user begins one.
+#[derive(Default)]
+pub(super) struct Chat<'a> {
+    /// Oldest first.
+    entries: Vec<Entry<'a>>,
+    /// The rumor that the user is typing.
+    line: Option<&'a InputLine>,
+}
+
+impl<'a> Chat<'a> {
+    /// Chooses the rumors for a panel with the area `inside`.
+    pub(super) fn new(ctx: &RenderContext<'a>, inside: Rect, newest_first: &[&'a Relay]) -> Self {
+        let longest_name = newest_first.iter().map(|relay| width(&rumors::sender(ctx, relay).0)).max();
+        let names = longest_name.unwrap_or(0).min(MAX_PADDED_NAME);
+        let room = feed::after_start(ctx, inside, true).width;
+
+        let mut rows = Vec::new();
+        let mut demands = Vec::new();
+        for relay in newest_first {
+            let row = RumorRow::in_chat(ctx, relay, room, names);
+            demands.push(Demand { sender: ctx.ui.rumor_sender(relay).unwrap_or_default(), rows: row.height() });
+            rows.push(row);
+        }
+
+        let heights = share_rows(&demands, rows_for_rumors(inside.height, ctx.rumor_line.is_some()));
+        let mut entries = Vec::new();
+        for ((relay, row), height) in newest_first.iter().zip(rows).zip(heights).rev() {
+            if height > 0 {
+                entries.push(Entry { relay, row, height: height as u16 });
+            }
+        }
+        Self { entries, line: ctx.rumor_line }
+    }
+
+    /// The [keys](Relay::key) of the shown rumors, from the top down.
+    pub(super) fn keys(&self) -> Vec<Option<u64>> {
+        self.entries.iter().map(|entry| entry.relay.key).collect()
+    }
+
+    /// The rows that it takes, including the rule.
+    pub(super) fn height(&self) -> u16 {
+        let rumors: u16 = self.entries.iter().map(|entry| entry.height).sum();
+        let rows = rumors + u16::from(self.line.is_some());
+        if rows == 0 { 0 } else { rows + 1 }
+    }
+
+    /// Draws the chat. `selected` is a position in the panel's list, which begins with the rumors.
+    pub(super) fn draw(&self, ctx: &mut RenderContext<'_>, area: Rect, selected: usize) {
+        let mut rest = area;
+        for (position, entry) in self.entries.iter().enumerate() {
+            let (at, below) = layout::top(rest, entry.height);
+            let text = feed::draw_start(ctx, at, entry.relay, ctx.glyphs.yours, true);
+            entry.row.draw(ctx, text);
+            ctx.finish_row(at, ctx.active && position == selected, Hit::Row(position));
+            rest = below;
+        }
+
+        if let Some(line) = self.line {
+            let (at, below) = layout::top(rest, 1);
+            draw_line(ctx, at, line);
+            rest = below;
+        }
+
+        let rule = layout::inset(rest);
+        let style = ctx.theme.border;
+        let symbols = ctx.glyphs.border.horizontal_top.repeat(rule.width.into());
+        ctx.line(rule).put(&symbols, style);
+    }
+}
+
+/// Draws the text that the user is typing, and says by how much it is too long for a rumor.
+fn draw_line(ctx: &mut RenderContext<'_>, row: Rect, line: &InputLine) {
+    let theme = ctx.theme;
+    let prompt = ctx.glyphs.set.choose("› ", "> ");
+    let excess = line.text().trim().chars().count().saturating_sub(MAX_LENGTH);
+    let warning = if excess == 0 { String::new() } else { format!(" {excess} too many") };
+
+    let mut writer = ctx.line(layout::inset(row));
+    let columns = writer.put(prompt, theme.ok).room().saturating_sub(width(&warning));
+    let cursor = line.draw(&mut writer, columns, theme);
+    writer.end_at(width(&warning)).put(&warning, theme.bad);
+    ctx.cursor = cursor;
+
+    // Without a palette, the row would be reversed, and the cursor lost in it.
+    if theme.has_palette {
+        ctx.highlight_row(row);
+    }
+}
+
+/// How many of a panel's `rows` the rumors may take. The other messages keep about a third, and the open line comes before both.
+fn rows_for_rumors(rows: u16, has_line: bool) -> usize {
+    let with_rule = usize::from(rows).saturating_sub(has_line.into());
+    if with_rule == 0 {
+        return 0;
+    }
+
+    let free = with_rule - 1;
+    let other_messages = (free + 1) / 3;
+    (free - other_messages).clamp(1, USUAL_ROWS.max(free / 3))
+}
+
+/// The rows that a rumor needs to be read in full.
+struct Demand<'a> {
+    sender: &'a str,
+    rows: usize,
+}
+
+/// The rows that each rumor gets of `total`. Newer rumors come first, but no sender gets the last third while another one needs it,
+/// so that a flood doesn't hide the others.
+fn share_rows(newest_first: &[Demand<'_>], total: usize) -> Vec<usize> {
+    let fair_share = total - total.div_ceil(3);
+    let mut heights = vec![0; newest_first.len()];
+    let mut free = total;
+
+    for limit in [fair_share, total] {
+        for (position, demand) in newest_first.iter().enumerate() {
+            let of_sender = newest_first.iter().zip(&heights).filter(|(other, _)| other.sender == demand.sender);
+            let taken: usize = of_sender.map(|(_, height)| height).sum();
+            let granted = (demand.rows - heights[position]).min(limit - taken).min(free);
+            heights[position] += granted;
+            free -= granted;
+        }
+    }
+    heights
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn shares(newest_first: &[(&str, usize)], total: usize) -> Vec<usize> {
+        let demands: Vec<_> = newest_first.iter().map(|&(sender, rows)| Demand { sender, rows }).collect();
+        share_rows(&demands, total)
+    }
+
+    #[test]
+    fn newest_rumors_get_the_rows() {
+        assert_eq!(shares(&[("ann", 1), ("ann", 2), ("ben", 3), ("eve", 1)], 6), [1, 2, 3, 0]);
+        assert_eq!(shares(&[("ann", 2), ("ben", 1)], 1), [1, 0]);
+    }
+
+    #[test]
+    fn one_sender_gets_all_rows_only_if_nobody_else_needs_them() {
+        assert_eq!(shares(&[("eve", 2), ("eve", 2), ("eve", 2)], 6), [2, 2, 2]);
+        assert_eq!(shares(&[("eve", 2), ("eve", 2), ("eve", 2), ("ann", 1), ("ben", 1)], 6), [2, 2, 0, 1, 1]);
+    }
+}
