@@ -315,7 +315,7 @@ fn key_starts_payments_to_a_named_peer() {
     nodes.start(&["0", "--name", "bob", "--ephemeral", "--no-mine"]);
     let mut terminal =
         Terminal::run(&["node", "0", &nodes.known[0].address, "--name", "alice", "--ephemeral", "--tries", "50000"]);
-    terminal.wait(TIMEOUT, "the peer and a block", |screen| screen.contains("bob") && screen.contains(" by you"));
+    terminal.wait(TIMEOUT, "the peer and a block", |screen| screen.contains("bob") && screen.contains(", empty"));
     terminal.expect("9", "T starts automatic payments");
     terminal.expect("T", "from you to bob");
     terminal.press("4/TX\r");

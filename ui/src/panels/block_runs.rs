@@ -3,7 +3,9 @@
 use super::feed;
 use crate::state::{RelayKey, RenderContext, UiState, relay_key};
 use ratatui::layout::Rect;
+use rumormill_node::shared_sort::SharedSort;
 use rumormill_scenario::state::model::{BlockPlace, Relay, RelayKind};
+use std::cmp::Reverse;
 
 /// Why a block needs no row of its own. All blocks of a run have the same reason.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -70,16 +72,16 @@ impl<'a> Row<'a> {
 
 /// The rows of some messages, with one for each run of blocks.
 pub(super) fn fold<'a>(ui: &UiState, newest_first: &[&'a Relay]) -> Vec<Row<'a>> {
-    let mut rows: Vec<Row<'a>> = Vec::new();
-    let mut previous = None;
-    for &relay in newest_first {
-        let reason = Reason::of(ui, relay);
-        let is_alike = reason.is_some() && reason == previous;
-        match rows.last_mut() {
-            Some(row) if is_alike && is_just_below(relay, row.oldest()) => row.start = Some(relay),
-            _ => rows.push(Row::new(relay)),
+    let messages: Vec<_> = newest_first.iter().map(|&relay| (relay, Reason::of(ui, relay))).collect();
+    let mut rows = Vec::new();
+    for alike in messages.chunk_by(|(_, one), (_, other)| one.is_some() && one == other) {
+        // The blocks of a download arrive in any order.
+        let mut relays: Vec<&Relay> = alike.iter().map(|(relay, _)| *relay).collect();
+        relays.shared_sort_by_key(|relay| Reverse(relay.height));
+
+        for run in relays.chunk_by(|upper, lower| is_just_below(lower, upper)) {
+            rows.push(Row { relay: run[0], start: run[1..].last().copied() });
         }
-        previous = reason;
     }
     rows
 }

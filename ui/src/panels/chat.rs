@@ -12,8 +12,10 @@ use rumormill_scenario::state::model::Relay;
 
 /// Rows for rumors in a panel of the usual height. A taller one gives them a third of its rows.
 const USUAL_ROWS: usize = 6;
-/// Columns to which short names are padded at most, so that one long name doesn't take the room of all texts.
-const MAX_PADDED_NAME: usize = 8;
+/// Columns of the longest name that the others are padded to, so that one long name doesn't take the room of all texts.
+const MAX_PADDED_NAME: usize = 16;
+/// Rows of a panel from which it can spare one for the rule while the user doesn't type.
+const ROOM_FOR_RULE: u16 = 7;
 
 /// A rumor that the chat has room for.
 struct Entry<'a> {
@@ -29,13 +31,14 @@ pub(super) struct Chat<'a> {
     entries: Vec<Entry<'a>>,
     /// The rumor that the user is typing.
     line: Option<&'a InputLine>,
+    has_rule: bool,
 }
 
 impl<'a> Chat<'a> {
     /// Chooses the rumors for a panel with the area `inside`.
     pub(super) fn new(ctx: &RenderContext<'a>, inside: Rect, newest_first: &[&'a Relay]) -> Self {
-        let longest_name = newest_first.iter().map(|relay| width(&rumors::sender(ctx, relay).0)).max();
-        let names = longest_name.unwrap_or(0).min(MAX_PADDED_NAME);
+        let name_widths = newest_first.iter().map(|relay| width(&rumors::sender(ctx, relay).0));
+        let names = name_widths.filter(|columns| *columns <= MAX_PADDED_NAME).max().unwrap_or(0);
         let room = feed::after_start(ctx, inside, true).width;
 
         let mut rows = Vec::new();
@@ -46,14 +49,18 @@ impl<'a> Chat<'a> {
             rows.push(row);
         }
 
-        let heights = share_rows(&demands, rows_for_rumors(inside.height, ctx.rumor_line.is_some()));
+        let line = ctx.rumor_line;
+        let has_rule = line.is_some() || (!newest_first.is_empty() && inside.height >= ROOM_FOR_RULE);
+        let free = inside.height.saturating_sub(u16::from(line.is_some()) + u16::from(has_rule));
+        let heights = share_rows(&demands, rows_for_rumors(free.into()));
+
         let mut entries = Vec::new();
         for ((relay, row), height) in newest_first.iter().zip(rows).zip(heights).rev() {
             if height > 0 {
                 entries.push(Entry { relay, row, height: height as u16 });
             }
         }
-        Self { entries, line: ctx.rumor_line }
+        Self { entries, line, has_rule }
     }
 
     /// The [keys](Relay::key) of the shown rumors, from the top down.
@@ -64,8 +71,7 @@ impl<'a> Chat<'a> {
     /// The rows that it takes, including the rule.
     pub(super) fn height(&self) -> u16 {
         let rumors: u16 = self.entries.iter().map(|entry| entry.height).sum();
-        let rows = rumors + u16::from(self.line.is_some());
-        if rows == 0 { 0 } else { rows + 1 }
+        rumors + u16::from(self.line.is_some()) + u16::from(self.has_rule)
     }
 
     /// Draws the chat. `selected` is a position in the panel's list, which begins with the rumors.
@@ -85,6 +91,7 @@ impl<'a> Chat<'a> {
             rest = below;
         }
 
+        // Without a rule, no row is left.
         let rule = layout::inset(rest);
         let style = ctx.theme.border;
         let symbols = ctx.glyphs.border.horizontal_top.repeat(rule.width.into());
@@ -111,16 +118,10 @@ fn draw_line(ctx: &mut RenderContext<'_>, row: Rect, line: &InputLine) {
     }
 }
 
-/// How many of a panel's `rows` the rumors may take. The other messages keep about a third, and the open line comes before both.
-fn rows_for_rumors(rows: u16, has_line: bool) -> usize {
-    let with_rule = usize::from(rows).saturating_sub(has_line.into());
-    if with_rule == 0 {
-        return 0;
-    }
-
-    let free = with_rule - 1;
+/// How many of the `free` rows of a panel the rumors may take. The other messages keep about a third.
+fn rows_for_rumors(free: usize) -> usize {
     let other_messages = (free + 1) / 3;
-    (free - other_messages).clamp(1, USUAL_ROWS.max(free / 3))
+    (free - other_messages).min(USUAL_ROWS.max(free / 3))
 }
 
 /// The rows that a rumor needs to be read in full.

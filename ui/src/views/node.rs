@@ -191,10 +191,6 @@ impl View for NodePage {
         let table = rows(ctx.ui.peer_room.rows(), size.border_rows() + 1);
         if size != Size::Full {
             let mut stack = Stack::new(ctx, area, table);
-            // The rule below the rumors needs a row.
-            if ctx.ui.is_single() && !ctx.ui.rumor_senders.is_empty() {
-                stack.give_row_to_relays();
-            }
             if is_chatting {
                 stack.give_chain_to_relays();
             }

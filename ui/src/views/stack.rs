@@ -30,15 +30,6 @@ impl Stack {
         Self { top, relays, events, bandwidth, chain }
     }
 
-    /// Makes the list of relayed messages a row taller, if the events and the bandwidth can spare one.
-    pub(super) fn give_row_to_relays(&mut self) {
-        if self.events.height > MIN_PANEL + 1 {
-            self.relays.height += 1;
-            self.events = layout::top(self.events, 1).1;
-            self.bandwidth = layout::top(self.bandwidth, 1).1;
-        }
-    }
-
     /// Leaves out the chain, and makes the list of relayed messages taller by its rows.
     pub(super) fn give_chain_to_relays(&mut self) {
         let rows = std::mem::take(&mut self.chain.height);

@@ -63,6 +63,15 @@ fn stale_blocks_and_blocks_with_payments_keep_their_rows() {
 }
 
 #[test]
+fn blocks_that_arrive_out_of_order_are_one_run() {
+    let mut run = node_with_peers(1);
+    mine_empty_blocks(&mut run, 1..=5);
+    let mut snapshot = run.run_snapshot(6_000);
+    edit(&mut snapshot).relays.swap(1, 3);
+    assert_eq!(block_rows(&mut showing(snapshot)), ["blocks 1 to 5, empty"]);
+}
+
+#[test]
 fn filter_and_messages_view_have_each_block() {
     let mut app = showing(mixed_chain().run_snapshot(10_000));
     press(&mut app, "w/block\n");

@@ -169,7 +169,7 @@ fn chat_is_above_the_line_and_the_other_messages_are_below_it() {
 
 #[test]
 fn line_opens_in_sight_from_anywhere() {
-    for keys in ["6", "?", "!", "f", "Z", "w/nothing\n"] {
+    for keys in ["6", "?", "E", "f", "Z", "w/nothing\n"] {
         let mut app = showing(node_with_peers(1).run_snapshot(1_000));
         press(&mut app, &format!("{keys}Mhello"));
         for size in [(130, 40), SMALL, (60, 15), (20, 4)] {
