@@ -34,9 +34,6 @@ impl App {
 
     pub(super) fn handle_key(&mut self, key: Key) -> Option<HostCommand> {
         let mode = self.input_mode();
-        if key == CONTROL_C && mode == InputMode::Rumor {
-            return self.act(Action::Quit);
-        }
         if key == CONTROL_C && (mode.takes_text() || mode == InputMode::PopUp) {
             return self.leave_field();
         }

@@ -180,7 +180,7 @@ fn line_opens_in_sight_from_anywhere() {
 }
 
 #[test]
-fn clicks_leave_the_line_open_and_ctrl_c_quits() {
+fn clicks_leave_the_line_open_and_ctrl_c_closes_it() {
     let mut app = chatting(&mut node_with_peers(1));
     let focus = app.ui.focus();
     press(&mut app, "half a thought");
@@ -191,7 +191,8 @@ fn clicks_leave_the_line_open_and_ctrl_c_quits() {
 
     assert_eq!(typed(&app), "half a thought");
     assert_eq!(app.ui.focus(), focus);
-    assert_eq!(app.command_for(&Input::Key(CONTROL_C).into()), Some(HostCommand::Playback(PlaybackRequest::Quit)));
+    assert_eq!(app.command_for(&Input::Key(CONTROL_C).into()), None);
+    assert!(app.typing.rumor_line().is_none());
 }
 
 #[test]
