@@ -6,6 +6,7 @@ use crate::canvas::line_writer::{width, wrap};
 use crate::state::{RenderContext, UiState};
 use ratatui::layout::Rect;
 use ratatui::style::Style;
+use rumormill_node::proto::rumor::OFFER_TIME;
 use rumormill_node::shared_sort::SharedSort;
 use rumormill_scenario::state::model::Relay;
 
@@ -118,6 +119,16 @@ fn route(ctx: &RenderContext<'_>, relay: &Relay, room: usize) -> Words {
             let arrow = (format!(" {} ", ctx.glyphs.arrow), ctx.theme.label);
             vec![feed::named(ctx, peer), arrow, feed::named(ctx, own)]
         }
+        [_] if ctx.ui.is_single() && !relay.has_unknown_start && relay.sent_to.is_empty() => vec![unsent_mark(ctx, relay)],
         _ => feed::path_of(ctx, relay, room),
+    }
+}
+
+/// What stands in for the route of the node's own rumor while it has reached no peer.
+fn unsent_mark(ctx: &RenderContext<'_>, relay: &Relay) -> (String, Style) {
+    if ctx.snapshot.clock.elapsed <= relay.at + OFFER_TIME {
+        ("waiting".to_owned(), ctx.theme.warn)
+    } else {
+        ("expired".to_owned(), ctx.theme.label)
     }
 }

@@ -7,7 +7,7 @@ use rumormill_node::chain::Hash256;
 use rumormill_node::proto::rumor::MAX_LENGTH;
 use rumormill_node::proto::{ConnectionId, Event};
 use rumormill_scenario::state::limits::RELAYS;
-use rumormill_scenario::state::model::{Answer, Began, HostReport, Receipt, Refusal, RelayKind, Sent};
+use rumormill_scenario::state::model::{Answer, Began, Direction, HostReport, Receipt, Refusal, RelayKind, Sent};
 use rumormill_scenario::testing::run::{Run, id, transaction};
 
 const SMALL: (u16, u16) = (80, 24);
@@ -22,6 +22,14 @@ fn publish(run: &mut Run, millis: u64) -> Hash256 {
 fn hear(run: &mut Run, millis: u64, origin: u32, text: &str) {
     let message = publish(run, millis);
     run.event(millis, 0, Event::Rumor { id: message, origin: id(origin), text: text.to_owned() });
+}
+
+/// The node publishes a rumor of its own.
+fn say(run: &mut Run, millis: u64, text: &str) -> Hash256 {
+    let message = Hash256(transaction(millis).0);
+    run.event(millis, 0, Event::Published { id: message, topic: "a".into(), kind: "b".into(), bytes: 1, from: None });
+    run.event(millis, 0, Event::Rumor { id: message, origin: id(0), text: text.to_owned() });
+    message
 }
 
 /// Shows a snapshot that brings the host's next answer.
@@ -246,14 +254,30 @@ fn longest_rumor_of_wide_characters_can_be_read_on_a_small_screen() {
 }
 
 #[test]
+fn own_rumor_waits_until_a_peer_gets_it_or_its_time_is_up() {
+    let row_at = |run: &mut Run, millis| {
+        let page = screen(&mut showing(run.run_snapshot(millis)), SMALL);
+        page.lines().find(|row| row.contains("anybody there?")).unwrap().to_owned()
+    };
+    let mut lonely = node_with_peers(0);
+    let mut visited = node_with_peers(0);
+    say(&mut lonely, 1_000, "anybody there?");
+    let message = say(&mut visited, 1_000, "anybody there?");
+    visited.connect_end(2_000, 0, id(1), 1, Direction::Inbound);
+    visited.event(2_000, 0, Event::Relayed { id: message, to: vec![ConnectionId(1)] });
+
+    assert!(row_at(&mut visited, 3_000).ends_with("you → :8001"));
+    assert!(row_at(&mut lonely, 301_000).ends_with("waiting"));
+    assert!(row_at(&mut lonely, 301_001).ends_with("expired"));
+}
+
+#[test]
 fn long_chat_leaves_no_rows_without_text() {
     let mut run = node_with_peers(1);
     let mut app = chatting(&mut run);
     for number in 0..12 {
         let millis = 61_000 + number;
-        let message = Hash256(transaction(millis).0);
-        run.event(millis, 0, Event::Published { id: message, topic: "a".into(), kind: "b".into(), bytes: 1, from: None });
-        run.event(millis, 0, Event::Rumor { id: message, origin: id(0), text: format!("line {number}") });
+        let message = say(&mut run, millis, &format!("line {number}"));
 
         let began = Began::Sent(Sent::Known { kind: RelayKind::Message, id: message });
         answer(&mut app, run.run_snapshot(millis), Ok(Receipt { text: String::new(), began }));

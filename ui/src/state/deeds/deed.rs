@@ -166,8 +166,10 @@ fn of_sent(snapshot: &Snapshot, host: Host, relay: &Relay) -> Progress {
     };
 
     if host.is_single(snapshot.nodes.len()) {
-        let peers = relay.sent_to.len() as u64 + relay.unlisted_receivers;
-        text.push_str(&format!(" has gone out to {}", format::plural(peers, "peer", "peers")));
+        match relay.sent_to.len() as u64 + relay.unlisted_receivers {
+            0 => text.push_str(" hasn't reached a peer yet"),
+            peers => text.push_str(&format!(" has gone out to {}", format::plural(peers, "peer", "peers"))),
+        }
     } else {
         text.push_str(&format!(" has reached {seen} of {running} nodes"));
     }
