@@ -220,13 +220,18 @@ fn find_nodes(text: &str, ui: &UiState) -> Option<Vec<u32>> {
     Some(ui.snapshot.nodes.iter().map(|node| node.index).filter(|index| range.contains(index)).collect())
 }
 
-/// A peer of the selected node. A port comes first, because it is easy to find a key whose id begins with its digits.
+/// A connected peer of the selected node.
 pub(super) fn find_peer<'a>(text: &str, ui: &'a UiState) -> Option<&'a Peer> {
-    let peers = &ui.selected_node()?.peers;
+    let peers: Vec<&Peer> = ui.selected_node()?.peers.iter().collect();
+    find_among(text, &peers)
+}
+
+/// The peer that a text names. A port comes first, because it is easy to find a key whose id begins with its digits.
+pub(super) fn find_among<'a>(text: &str, peers: &[&'a Peer]) -> Option<&'a Peer> {
     let name = port_name(text).unwrap_or_else(|| text.to_owned());
     let named = peers.iter().find(|peer| peer.name == name);
     let addressed = || peers.iter().find(|peer| is_address(text, &peer.address));
-    named.or_else(addressed).or_else(|| peers.iter().find(|peer| is_name(text, &peer.name) || starts_id(text, &peer.id)))
+    named.or_else(addressed).or_else(|| peers.iter().find(|peer| is_name(text, &peer.name) || starts_id(text, &peer.id))).copied()
 }
 
 /// What a node without a name is called that listens on this port of this machine.

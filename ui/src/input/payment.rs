@@ -1,9 +1,10 @@
 //! Turns what the user types into a payment, or into the replacement of one.
 
-use super::arguments::{Arguments, Kind, find_node, find_peer, is_numeric, port_name, starts_id};
+use super::arguments::{Arguments, Kind, find_among, find_node, is_numeric, port_name, starts_id};
 use super::outcome::Outcome;
 use super::popup::{Mistake, PopUp};
 use crate::state::UiState;
+use crate::state::peer_rows::PeerRow;
 use rumormill_scenario::limits::DEFAULT_FEE;
 use rumormill_scenario::state::model::{HostCommand, NodeRequest, Payment, Peer, Snapshot, SyncPhase, Transfer};
 use rumormill_scenario::state::{fee_warning, lag_warning};
@@ -88,11 +89,24 @@ fn find_by_port(port: &str, ui: &UiState) -> Option<Receiver> {
 /// The id of a node or peer is also its account.
 fn find_account(text: &str, ui: &UiState) -> Option<Receiver> {
     let is_account = text.len() == 64 && text.bytes().all(|digit| digit.is_ascii_hexdigit());
-    let node = || find_node(text, ui).and_then(|node| ui.snapshot.node(node)).map(|node| node.id.clone());
-    let member = || ui.snapshot.others.iter().find(|(name, _)| name == text).map(|(_, id)| id.clone());
-    let known = is_account.then(|| text.to_owned()).or_else(node).or_else(member);
-    let peer = || find_peer(text, ui).map(|peer| Receiver { account: peer.id.clone(), is_claim: !starts_id(text, &peer.id) });
-    known.map(|account| Receiver { account, is_claim: false }).or_else(peer)
+    if is_account {
+        return Some(Receiver { account: text.to_owned(), is_claim: false });
+    }
+    if let Some(node) = find_node(text, ui).and_then(|node| ui.snapshot.node(node)) {
+        return Some(Receiver { account: node.id.clone(), is_claim: false });
+    }
+    if let Some((_, id)) = ui.snapshot.others.iter().find(|(name, _)| name == text) {
+        return Some(Receiver { account: id.clone(), is_claim: false });
+    }
+
+    let peer = find_among(text, &payable_peers(ui))?;
+    Some(Receiver { account: peer.id.clone(), is_claim: !starts_id(text, &peer.id) })
+}
+
+/// The connected peers of the selected node, and then those that have left. An account receives coins while its owner is away.
+pub(super) fn payable_peers(ui: &UiState) -> Vec<&Peer> {
+    let rows = ui.selected_node().map(PeerRow::all).unwrap_or_default();
+    rows.into_iter().filter_map(PeerRow::last_seen).collect()
 }
 
 /// Pays, or first asks if that may be a mistake.
@@ -129,14 +143,22 @@ fn ask(title: String, command: HostCommand, warnings: Vec<String>) -> Outcome {
 }
 
 fn unknown_receiver(ui: &UiState, name: &str) -> String {
-    let peer = ui.selected_node().and_then(|node| node.peers.first());
-    let example = peer.map(|peer| format!(" such as {}", peer.name)).unwrap_or_default();
+    let example = payable_peers(ui).first().map(|peer| format!(" such as {}", peer.name)).unwrap_or_default();
     let mistake = if name.is_empty() { "pay needs a receiver".to_owned() } else { format!("{name} is unknown") };
     format!("{mistake}: name a node or peer{example}, or an account of 64 digits")
 }
 
-/// The form for a payment of the selected node. It proposes a peer as the receiver.
-pub(crate) fn form(ui: &UiState, peer: Option<&Peer>) -> PopUp {
+/// The former peer that the user has selected, or else the last one to leave a node that is now alone.
+fn absent_receiver(ui: &UiState) -> Option<&Peer> {
+    let node = ui.selected_node()?;
+    let former: Vec<&Peer> = node.absent_peers.iter().filter_map(|peer| peer.last_seen.as_deref()).collect();
+    let selected = former.iter().find(|peer| ui.peer.as_ref() == Some(&peer.id));
+    if node.peers.is_empty() { selected.or(former.first()).copied() } else { selected.copied() }
+}
+
+/// The form for a payment of the selected node. It proposes the `connected` peer as the receiver, or else one that has left.
+pub(crate) fn form(ui: &UiState, connected: Option<&Peer>) -> PopUp {
+    let peer = connected.or_else(|| absent_receiver(ui));
     let receiver = peer.map(|peer| peer.name.clone()).unwrap_or_default();
     let fields = [("receiver", receiver), ("amount", String::new()), ("fee", format::coins(DEFAULT_FEE))];
     let balance = ui.selected_node().map_or(0, |node| node.balance);

@@ -7,16 +7,16 @@ use rumormill_node::wire::GoodbyeReason;
 use rumormill_scenario::state::model::{Direction, Directions, Host, HostReport};
 use rumormill_scenario::testing::run::{Run, id};
 
-const SMALL: (u16, u16) = (80, 24);
+pub(super) const SMALL: (u16, u16) = (80, 24);
 
-fn own_node(peers: u32) -> Run {
+pub(super) fn own_node(peers: u32) -> Run {
     let mut run = node_with_peers(peers);
     run.run_state.report(HostReport::Identity(Host::single_node()));
     run
 }
 
 #[track_caller]
-fn assert_shows(app: &mut App, parts: &[&str]) {
+pub(super) fn assert_shows(app: &mut App, parts: &[&str]) {
     let page = screen(app, SMALL);
     for part in parts {
         assert!(page.contains(part), "no {part:?} in\n{page}");
@@ -24,7 +24,7 @@ fn assert_shows(app: &mut App, parts: &[&str]) {
 }
 
 #[track_caller]
-fn assert_lacks(app: &mut App, part: &str) {
+pub(super) fn assert_lacks(app: &mut App, part: &str) {
     let page = screen(app, SMALL);
     assert!(!page.contains(part), "{part:?} in\n{page}");
 }

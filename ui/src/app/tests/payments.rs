@@ -1,7 +1,10 @@
 //! The Payments view, and the form to pay.
 
+use super::dozen::showing;
+use super::own_node::{assert_lacks, assert_shows, own_node};
 use super::*;
 use rumormill_scenario::state::model::{AccountId, ChainId, Payment, PaymentStatus, PaymentStep, Rival, Transfer, TxId};
+use rumormill_scenario::testing::run::id;
 
 /// A single node with a peer that calls itself alice.
 fn node_with_alice() -> Snapshot {
@@ -114,6 +117,55 @@ fn peer_whose_id_begins_like_a_port_does_not_get_its_payments() {
     press_code(&mut app, KeyCode::Tab);
     assert_eq!(press(&mut app, "5\n"), None);
     assert!(matches!(press(&mut app, "\n"), Some(HostCommand::Node(_, NodeRequest::Pay { to, .. })) if to == "12".repeat(32)));
+}
+
+/// A node with coins and some peers, the last of which has left.
+fn after_departure(peers: u32) -> App {
+    let mut run = own_node(peers);
+    run.disconnect(1_000, 0, peers, peers.into());
+
+    let mut snapshot = run.run_snapshot(2_000);
+    edit(&mut snapshot).nodes[0].balance = 10_000;
+    showing(snapshot)
+}
+
+/// Confirms the payment that the dashboard asks about, and returns its account.
+fn confirmed_account(app: &mut App) -> Option<String> {
+    let HostCommand::Node(_, NodeRequest::Pay { to, .. }) = press(app, "\n")? else { return None };
+    Some(to)
+}
+
+#[test]
+fn peer_that_has_left_can_be_paid_by_name_port_or_address() {
+    for receiver in [":8002", "8002", "127.0.0.1:8002"] {
+        let mut app = after_departure(2);
+        assert_eq!(press(&mut app, &format!(":pay {receiver} 7\n")), None);
+        assert_eq!(confirmed_account(&mut app), Some(id(2).to_string()), "{receiver}");
+    }
+}
+
+#[test]
+fn form_proposes_the_selected_peer_after_it_has_left() {
+    for (peers, selection) in [(1, ""), (2, "3j")] {
+        let mut app = after_departure(peers);
+        press(&mut app, selection);
+        press(&mut app, "$");
+        press_code(&mut app, KeyCode::Tab);
+        press(&mut app, "7\n");
+        assert_eq!(confirmed_account(&mut app), Some(id(peers).to_string()), "{peers} peers");
+    }
+}
+
+#[test]
+fn only_pay_completes_the_name_of_a_peer_that_has_left() {
+    let mut app = after_departure(2);
+    press(&mut app, ":pay :80");
+    assert_shows(&mut app, &["pay :8001", "pay :8002"]);
+
+    let mut app = after_departure(2);
+    press(&mut app, ":ban :80");
+    assert_shows(&mut app, &["ban :8001"]);
+    assert_lacks(&mut app, "ban :8002");
 }
 
 #[test]

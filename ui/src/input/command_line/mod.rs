@@ -4,6 +4,7 @@ mod commands;
 
 use super::arguments::{Arguments, Kind, find_node, find_peer, starts_id};
 use super::outcome::Outcome;
+use super::payment::payable_peers;
 use crate::canvas::layout;
 use crate::canvas::line_writer::width;
 use crate::state::input_line::InputLine;
@@ -102,14 +103,18 @@ fn candidates(text: &str, ui: &UiState) -> Vec<Candidate> {
     let starts = |name: &str| name.get(..word.len()).is_some_and(|start| start.eq_ignore_ascii_case(word));
     let nodes = ui.snapshot.nodes.iter().filter(|node| starts(&node.name));
     let nodes = nodes.map(|node| (format!("{before}{}", node.name), node.address.clone()));
-    let peers =
-        ui.selected_node().into_iter().flat_map(|node| &node.peers).filter(|peer| peer.node.is_none() && starts(&peer.name));
+    let is_payment = before.split(' ').next() == Some("pay");
+    let peers = match ui.selected_node() {
+        Some(node) if !is_payment => node.peers.iter().collect(),
+        _ => payable_peers(ui),
+    };
+    let peers = peers.into_iter().filter(|peer| peer.node.is_none() && starts(&peer.name));
     let peers = peers.map(|peer| (format!("{before}{}", peer.name), format!("peer {}", peer.address)));
     if !before.trim().is_empty() {
         let command = COMMANDS.iter().find(|command| text.split(' ').next() == Some(command.name));
         let usage = command.map(|command| (text.to_owned(), format!("{} {}", command.name, command.arguments)));
         let takes_node = command.is_some_and(|command| command.arguments.contains("NODE"));
-        let takes_peer = command.is_some_and(|command| command.arguments.contains("PEER") || command.name == "pay");
+        let takes_peer = is_payment || command.is_some_and(|command| command.arguments.contains("PEER"));
         let takes_ban = command.is_some_and(|command| command.name == "unban");
         let bans = ui.selected_node().into_iter().flat_map(|node| &node.bans).filter(|ban| takes_ban && starts(&ban.name));
         let bans = bans.map(|ban| (format!("{before}{}", ban.name), format!("banned: {}", format::offense(&ban.reason))));
