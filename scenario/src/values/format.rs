@@ -267,6 +267,16 @@ pub fn enumerate(names: &[String], plural: &str) -> String {
     }
 }
 
+/// How often something has happened: `once`, `twice`, `3 times`.
+#[doc(hidden)]
+pub fn times(count: u64) -> String {
+    match count {
+        1 => "once".to_owned(),
+        2 => "twice".to_owned(),
+        _ => format!("{} times", exact(count)),
+    }
+}
+
 /// The reason for a penalty or a ban, as the dashboard says it. RPC and stored bans have the node's own words.
 #[doc(hidden)]
 pub fn offense(reason: &str) -> &str {

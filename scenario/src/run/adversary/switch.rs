@@ -8,8 +8,10 @@ use super::limits::{REQUESTED_HASH_RATE_PERCENT, REQUESTED_SPAM};
 use super::spam::Spam;
 use crate::state::model::Misconduct;
 use rumormill_node::chain::KeyPair;
-use rumormill_node::proto::{Backlog, BehaviorWrapper, ConnectionId, Event, Input, NodeBehavior, Order, Output, State, Time};
-use rumormill_node::wire::Message;
+use rumormill_node::proto::{
+    Backlog, BehaviorWrapper, ConnectionId, DisconnectReason, Event, Input, NodeBehavior, Order, Output, State, Time,
+};
+use rumormill_node::wire::{GoodbyeReason, Message};
 use std::sync::Arc;
 
 /// How a node is to behave from now on; `None`: honestly. Either way, it gives up any double spend.
@@ -20,13 +22,32 @@ pub(crate) fn order(misconduct: Option<Misconduct>) -> Order {
     Order::Wrapper(Box::new(Conduct(misconduct)))
 }
 
-/// A node that is honest until it gets an [`order`].
+/// When a misbehaving node dials a peer that has dropped it for its reputation.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Redial {
+    AfterBackOff,
+    AtOnce,
+}
+
+/// A node of a cluster that is honest until it gets an [`order`].
 pub(crate) fn wrapper(keys: KeyPair, seed: u64) -> BehaviorWrapper {
+    switchable(keys, seed, Redial::AfterBackOff)
+}
+
+/// A single node that is honest until it gets an [`order`], and then keeps coming back until it is banned.
+///
+/// A ban takes several visits. Unlike those in a cluster, its peers may never dial it, and after the usual back-off it would earn
+/// reputation with its blocks almost as fast as it loses it.
+pub(crate) fn persistent_wrapper(keys: KeyPair, seed: u64) -> BehaviorWrapper {
+    switchable(keys, seed, Redial::AtOnce)
+}
+
+fn switchable(keys: KeyPair, seed: u64, redial: Redial) -> BehaviorWrapper {
     let keys = Arc::new(keys);
     Arc::new(move |node| {
         let spender = DoubleSpender::new(node, Arc::clone(&keys), None);
         let adversary = AdversarialNode::new(spender, Box::new(Honest), seed);
-        Box::new(Switchable { has_misbehaved: false, adversary, misconduct: None })
+        Box::new(Switchable { has_misbehaved: false, adversary, misconduct: None, redial })
     })
 }
 
@@ -35,6 +56,7 @@ struct Switchable {
     has_misbehaved: bool,
     adversary: AdversarialNode<DoubleSpender>,
     misconduct: Option<Misconduct>,
+    redial: Redial,
 }
 
 impl Switchable {
@@ -51,6 +73,19 @@ impl Switchable {
         let behavior = misconduct.map(|misconduct| misconduct.into_str().to_owned());
         out.push(Output::Event(Event::Misbehaving { behavior }));
         self.adversary.set_attack(now, attack(misconduct), out);
+    }
+
+    /// The dial of a peer that has dropped the node, if an output reports that and the peer is known to listen.
+    fn redial_after(&self, output: &Output) -> Option<Output> {
+        let Output::Event(Event::Disconnected { peer, reason, .. }) = output else { return None };
+        if *reason != DisconnectReason::Goodbye(GoodbyeReason::Reputation) {
+            return None;
+        }
+
+        // The event has the address of the connection, on which an inbound peer doesn't listen.
+        let known = self.state().addresses().filter(|(_, id, _)| id == peer);
+        let (address, ..) = known.max_by_key(|(.., seen)| *seen)?;
+        Some(Output::Dial(address))
     }
 }
 
@@ -69,7 +104,16 @@ impl NodeBehavior for Switchable {
     }
 
     fn handle(&mut self, now: Time, input: Input, out: &mut Vec<Output>) {
-        if self.has_misbehaved { self.adversary.handle(now, input, out) } else { self.adversary.node.handle(now, input, out) }
+        if !self.has_misbehaved {
+            return self.adversary.node.handle(now, input, out);
+        }
+
+        let first = out.len();
+        self.adversary.handle(now, input, out);
+        if self.misconduct.is_some() && self.redial == Redial::AtOnce {
+            let dials: Vec<Output> = out[first..].iter().filter_map(|output| self.redial_after(output)).collect();
+            out.extend(dials);
+        }
     }
 
     fn obey(&mut self, now: Time, order: Order, out: &mut Vec<Output>) {

@@ -3,7 +3,8 @@
 use super::colluders::Colluders;
 use super::*;
 use crate::preset::Preset;
-use crate::run::{Backend, NodeAction, NodeFactory, SimulationBackend};
+use crate::run::{Backend, NodeAction, NodeFactory, OwnFaults, SimulationBackend};
+use crate::state::model::Misconduct;
 use rumormill_node::chain::{ChainSpec, KeyPair, NodeId};
 use rumormill_node::proto::{Command, Config, DisconnectReason, Discovery, Event, Mining, Misbehavior, NodeEvent, Relay, State};
 use rumormill_node::sim::Simulation;
@@ -515,4 +516,33 @@ fn headers_without_bodies_do_not_split_the_network() {
 #[ignore = "slow: .ci/run runs it"]
 fn headers_without_bodies_do_not_split_the_network_with_more_seeds() {
     withhold_bodies(3..30);
+}
+
+#[test]
+fn own_node_that_spams_is_banned_although_its_redials_have_backed_off() {
+    const SPAMMER: usize = 0;
+    const VICTIM: usize = 1;
+    let mut sim = Simulation::new(Arc::new(ChainSpec::lab()), 1);
+    let (sender, bans) = std::sync::mpsc::channel();
+    sim.set_events(Arc::new(move |event: NodeEvent| {
+        if matches!(event.event, Event::Banned { .. }) {
+            sender.send(event.node as usize).unwrap();
+        }
+    }));
+
+    let dialing = Config { bootstrap: vec![Simulation::address(VICTIM)], mining: None, ..Config::default() };
+    let never_dialing = Config { max_outbound: 0, mining: None, ..Config::default() };
+    sim.add_stopped(dialing, keys(SPAMMER), Box::new(MemoryStore::new()));
+    sim.add_stopped(never_dialing, keys(VICTIM), Box::new(MemoryStore::new()));
+    sim.set_behavior(SPAMMER, Some(OwnFaults::behavior(keys(SPAMMER))));
+
+    // The dials fail for a while, so that the pause between them is at its longest.
+    sim.restart(SPAMMER).unwrap();
+    sim.run_for(20 * SECOND);
+    sim.restart(VICTIM).unwrap();
+    assert!(sim.run_until(10 * SECOND, SECOND / 10, |sim| sim.nodes().all(|node| !node.ready_peers().is_empty())));
+
+    sim.order(SPAMMER, switch::order(Some(Misconduct::Spam)));
+    sim.run_for(15 * SECOND);
+    assert_eq!(bans.try_iter().collect::<Vec<_>>(), [VICTIM]);
 }

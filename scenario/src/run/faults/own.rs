@@ -49,7 +49,7 @@ impl OwnFaults {
     /// A node needs this to misbehave.
     pub fn behavior(keys: KeyPair) -> BehaviorWrapper {
         let seed = rumormill_node::util::id_prefix(&keys.node_id().0);
-        switch::wrapper(keys, seed)
+        switch::persistent_wrapper(keys, seed)
     }
 
     /// # Errors

@@ -18,6 +18,21 @@ pub struct Assessment {
     /// What [`health`](crate::state::diagnosis::health) returns.
     #[doc(hidden)]
     pub health: (Option<Severity>, String),
+    /// What the peers of the user's own node have done about its latest misbehavior.
+    #[doc(hidden)]
+    pub sanctions: Sanctions,
+}
+
+/// The drops and bans that peers have told a misbehaving node about. It can't see its reputation itself.
+#[doc(hidden)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Sanctions {
+    /// How many connections its peers have ended because of its reputation.
+    pub drops: u64,
+    /// The names of the peers that have dropped it.
+    pub dropped_by: Vec<String>,
+    /// The names of the peers that have banned it, even if the ban is over.
+    pub banned_by: Vec<String>,
 }
 
 /// The state of a run or of a node in one short sentence.

@@ -8,7 +8,7 @@ pub use event_fold::EventFold;
 
 use crate::limits::{MAX_PAYMENT, MAX_SAMPLE_PAYMENT};
 use crate::preset::Stage;
-use crate::state::diagnosis::{Assessment, History, examine};
+use crate::state::diagnosis::{Assessment, History, OwnConduct, examine};
 use crate::state::fold::{Fold, Novelty};
 use crate::state::model::{Clock, Host, HostKind, HostReport, HostStatus, LogLevel, Past, RunKind, RunSnapshot, Snapshot};
 use crate::state::records::{Incident, Record, RunInfo};
@@ -34,6 +34,7 @@ pub struct RunState {
     pub(super) fold: Fold,
     events: RecentEvents,
     history: History,
+    own_conduct: OwnConduct,
     /// Of the last snapshot.
     assessment: Arc<Assessment>,
     echoes: Echoes,
@@ -112,6 +113,9 @@ impl RunState {
         // An event is described before it is applied, while the connection that it closes still has a name.
         let happening = incidents::happening(setting(self.host(), &self.fold), at, index, event);
         self.fold.apply_event(at, index, event);
+        if self.base.is_own_node() {
+            self.own_conduct.observe(time, event, &self.fold.names);
+        }
 
         if let Some(what) = happening {
             self.add_incident(index, Incident { at: time, what });
@@ -241,7 +245,10 @@ impl RunState {
         snapshot.relays = feed::with_reorgs(relays, &snapshot.reorgs, &self.fold.names);
         self.events.fill(setting(self.host(), &self.fold), &mut snapshot);
 
-        let diagnosis = examine(&snapshot, self.events.last_action().map(|at| now.since(at)));
+        let mut diagnosis = examine(&snapshot, self.events.last_action().map(|at| now.since(at)));
+        if snapshot.is_own_node() {
+            self.own_conduct.amend(&mut diagnosis.assessment, &snapshot);
+        }
         self.history.observe(&snapshot, &diagnosis.assessment, diagnosis.causes, now);
         self.assessment = Arc::new(diagnosis.assessment);
         snapshot.problems = diagnosis.problems;

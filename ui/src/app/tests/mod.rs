@@ -92,6 +92,7 @@ mod leaving;
 mod location;
 mod logs;
 mod menu;
+mod misbehavior;
 mod network;
 mod own_node;
 mod paths;

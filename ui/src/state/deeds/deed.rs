@@ -63,6 +63,8 @@ impl Deed {
         assessment: &Assessment,
         yours: &[Arc<Relay>],
     ) -> Option<Progress> {
+        let misconduct = if let Self::Misconduct { how, .. } = self { Some(*how) } else { None };
+
         match self {
             Self::Sent(sent) => Some(of_sent(snapshot, host, yours.iter().rfind(|relay| identifies(*sent, relay))?)),
             Self::Misconduct { fault, ended_at, .. } | Self::Fault { number: fault, ended_at, .. }
@@ -70,11 +72,11 @@ impl Deed {
             {
                 let node = snapshot.nodes.first()?;
                 if let Some(fault) = listed(snapshot, *fault) {
-                    return Some(own_fault::during(node, fault));
+                    return Some(own_fault::during(node, assessment, fault));
                 }
 
                 let since = *ended_at.get_or_insert(snapshot.clock.elapsed);
-                let mut progress = own_fault::after(node, assessment)?;
+                let mut progress = own_fault::after(node, assessment, misconduct)?;
                 progress.is_outcome |= snapshot.clock.elapsed >= since + SETTLING;
                 Some(progress)
             }

@@ -1,25 +1,48 @@
 //! Follows a fault of a single node. It only learns what its peers think of it when they drop or ban it.
 
 use super::progress::{Progress, Tone};
-use rumormill_scenario::state::diagnosis::{Assessment, Condition};
-use rumormill_scenario::state::model::{FaultKind, FaultLine, Node};
+use rumormill_scenario::state::diagnosis::{Assessment, Condition, Sanctions};
+use rumormill_scenario::state::model::{FaultKind, FaultLine, Misconduct, Node};
 use rumormill_scenario::values::format;
 
-pub(super) fn during(node: &Node, fault: &FaultLine) -> Progress {
-    let (tone, text) = match (fault.kind, bans(node)) {
-        (FaultKind::Partition, _) => (Tone::Busy, "You are offline".to_owned()),
-        // The time left would be taken for that of the ban.
-        (FaultKind::Other, Some(bans)) => return Progress::ongoing(Tone::Hostile, format!("You are {}, and {bans}", fault.text)),
-        (FaultKind::Other, None) => (Tone::Hostile, format!("You are {}", fault.text)),
-        _ => (Tone::Busy, format!("Your links are slow: {}", fault.text)),
+pub(super) fn during(node: &Node, assessment: &Assessment, fault: &FaultLine) -> Progress {
+    let text = match fault.kind {
+        FaultKind::Partition => "You are offline".to_owned(),
+        FaultKind::Other => return during_misconduct(node, &assessment.sanctions, fault),
+        _ => format!("Your links are slow: {}", fault.text),
     };
-    Progress::ongoing(tone, text).during(Some(fault))
+    Progress::ongoing(Tone::Busy, text).during(Some(fault))
 }
 
-/// `None` while the header and the problems say why the node isn't in sync, which may have nothing to do with the fault.
-pub(super) fn after(node: &Node, assessment: &Assessment) -> Option<Progress> {
-    if let Some(bans) = bans(node) {
+fn during_misconduct(node: &Node, sanctions: &Sanctions, fault: &FaultLine) -> Progress {
+    let activity = &fault.text;
+    if let Some(bans) = bans(&sanctions.banned_by) {
+        // The time left would be taken for that of the ban.
+        return Progress::ongoing(Tone::Hostile, format!("You are {activity}, and {bans}"));
+    }
+
+    let text = match drops(sanctions) {
+        Some(drops) => format!("You are {activity}, and {drops}"),
+        None if node.peers.is_empty() => format!("You are {activity}, but have no peers"),
+        None => format!("You are {activity}"),
+    };
+    Progress::ongoing(Tone::Hostile, text).during(Some(fault))
+}
+
+/// What has come of a fault, which was this `misconduct` if any. `None` while the header and the problems say why the node isn't in
+/// sync, which may have nothing to do with the fault.
+pub(super) fn after(node: &Node, assessment: &Assessment, misconduct: Option<Misconduct>) -> Option<Progress> {
+    let banning: Vec<String> =
+        node.absent_peers.iter().filter(|peer| peer.has_banned_node()).map(|peer| peer.name.clone()).collect();
+    if let Some(bans) = bans(&banning) {
         return Some(Progress::ongoing(Tone::Busy, format!("{bans}. You can reconnect once the ban is over")));
+    }
+
+    if let Some(misconduct) = misconduct
+        && assessment.sanctions.banned_by.is_empty()
+    {
+        let drops = drops(&assessment.sanctions).map(|drops| format!(". {drops}")).unwrap_or_default();
+        return Some(Progress::outcome(Tone::Good, format!("You stopped {} without a ban{drops}", misconduct.activity())));
     }
 
     let peers = node.peers.iter().filter(|peer| peer.is_ready).count() as u64;
@@ -27,8 +50,15 @@ pub(super) fn after(node: &Node, assessment: &Assessment) -> Option<Progress> {
     (assessment.condition(node) == Condition::InSync).then(|| Progress::outcome(Tone::Good, text))
 }
 
-fn bans(node: &Node) -> Option<String> {
-    let names: Vec<String> =
-        node.absent_peers.iter().filter(|peer| peer.has_banned_node()).map(|peer| peer.name.clone()).collect();
-    (!names.is_empty()).then(|| format!("{} banned you", format::enumerate(&names, "peers")))
+/// `ann banned you`, or `None` without any names.
+fn bans(names: &[String]) -> Option<String> {
+    (!names.is_empty()).then(|| format!("{} banned you", format::enumerate(names, "peers")))
+}
+
+/// `ann dropped you twice`, or `None` if nobody has.
+fn drops(sanctions: &Sanctions) -> Option<String> {
+    if sanctions.drops == 0 {
+        return None;
+    }
+    Some(format!("{} dropped you {}", format::enumerate(&sanctions.dropped_by, "peers"), format::times(sanctions.drops)))
 }

@@ -18,6 +18,21 @@ pub(super) fn check(exam: &mut Examination<'_>) {
             last_values(exam, index, shown);
         }
     }
+    ban_in_header(exam);
+}
+
+/// A node's own header blames a ban only if the node is alone, and another one has banned it.
+fn ban_in_header(exam: &mut Examination<'_>) {
+    let truth = exam.truth;
+    let text = &exam.view.assessment.status().text;
+    let Some(index) = exam.view.only else { return };
+    if !text.starts_with("banned by") {
+        return;
+    }
+
+    let mut bans = (0..truth.scenario.nodes).flat_map(|other| &truth.tape(other).diary.bans);
+    let is_true = truth.peers(index).is_empty() && bans.any(|(_, banned)| truth.index(banned) == index);
+    exam.expect(Claim::Bans, is_true, || format!("n{index} isn't {text}"));
 }
 
 fn is_true(exam: &Examination<'_>, index: u32, shown: &Node, condition: Condition) -> bool {

@@ -1,0 +1,91 @@
+//! Counts what peers do about the misbehavior of the user's own node, and puts that into its status.
+//!
+//! Snapshots alone can't tell, because the node is often back before the next one.
+
+use super::{Assessment, Sanctions, Status};
+use crate::state::model::{Misconduct, Node, Severity, Snapshot};
+use crate::state::topics::names::Names;
+use crate::values::format;
+use rumormill_node::proto::{DisconnectReason, Event, Time};
+use rumormill_node::wire::GoodbyeReason;
+use std::time::Duration;
+
+/// How long after its end a misbehavior can still cause a sanction, because its messages are on their way.
+const AFTERMATH: Duration = Duration::from_secs(5);
+
+/// The sanctions for the latest misbehavior of a node.
+#[derive(Clone, Default)]
+pub(crate) struct OwnConduct {
+    sanctions: Sanctions,
+    /// A later drop or ban has another cause.
+    counts_until: Time,
+}
+
+impl OwnConduct {
+    pub(crate) fn observe(&mut self, at: Time, event: &Event, names: &Names) {
+        match event {
+            Event::Misbehaving { behavior: Some(_) } => *self = Self { sanctions: Sanctions::default(), counts_until: Time::MAX },
+            Event::Misbehaving { behavior: None } => self.counts_until = at + AFTERMATH,
+            Event::Disconnected { peer, reason: DisconnectReason::Goodbye(reason), .. } if at < self.counts_until => {
+                self.count(*reason, names.peer(peer));
+            }
+            _ => {}
+        }
+    }
+
+    fn count(&mut self, reason: GoodbyeReason, peer: String) {
+        let peers = match reason {
+            GoodbyeReason::Reputation => {
+                self.sanctions.drops += 1;
+                &mut self.sanctions.dropped_by
+            }
+            GoodbyeReason::Banned => &mut self.sanctions.banned_by,
+            _ => return,
+        };
+        if !peers.contains(&peer) {
+            peers.push(peer);
+        }
+    }
+
+    /// Adds the sanctions to the assessment of a snapshot. Scripts get the same health with and without them.
+    pub(crate) fn amend(&self, assessment: &mut Assessment, snapshot: &Snapshot) {
+        assessment.sanctions.clone_from(&self.sanctions);
+
+        let [node] = &snapshot.nodes[..] else { return };
+        // Being offline explains more, and anything critical matters more.
+        if snapshot.is_offline() || assessment.status.severity == Some(Severity::Critical) {
+            return;
+        }
+        if let Some(text) = self.describe_misbehavior(node).or_else(|| describe_ban(node)) {
+            assessment.status = Status { severity: Some(Severity::Warning), text };
+        }
+    }
+
+    /// `spamming, dropped twice`, or `None` while the node behaves.
+    fn describe_misbehavior(&self, node: &Node) -> Option<String> {
+        let activity = node.adversary.as_ref()?.parse::<Misconduct>().ok()?.activity();
+        let Sanctions { drops, banned_by, .. } = &self.sanctions;
+
+        Some(if !banned_by.is_empty() {
+            format!("{activity}, banned by {}", format::enumerate(banned_by, "peers"))
+        } else if *drops > 0 {
+            format!("{activity}, dropped {}", format::times(*drops))
+        } else if node.peers.is_empty() {
+            format!("{activity}, without peers")
+        } else {
+            activity.to_owned()
+        })
+    }
+}
+
+/// `banned by ann`, if that is why a node is alone.
+fn describe_ban(node: &Node) -> Option<String> {
+    // A peer that no longer answers has stopped, whatever its last word was.
+    let banning = node.absent_peers.iter().filter(|peer| peer.has_banned_node() && !peer.is_not_answering());
+    let names: Vec<String> = banning.map(|peer| peer.name.clone()).collect();
+
+    if names.is_empty() || node.peers.iter().any(|peer| peer.is_ready) {
+        return None;
+    }
+    Some(format!("banned by {}", format::enumerate(&names, "peers")))
+}
