@@ -207,12 +207,19 @@ impl LiveRun {
 
     /// The same for our own dashboard.
     pub(crate) fn draw_run(&self, run: &RunInfo, log_level: LogLevel) -> RunSlot {
+        self.set_description(run);
+
         let state = &mut self.process().fold.state;
         state.log_level = log_level;
-        state.base.title.clone_from(&run.title);
-        state.base.about.clone_from(&run.about);
         let first = state.run_snapshot(self.clock.now());
         Arc::clone(self.drawn.get_or_init(|| Arc::new(Mutex::new(first))))
+    }
+
+    /// Gives the snapshots from now on the title and the description of `run`.
+    pub(crate) fn set_description(&self, run: &RunInfo) {
+        let base = &mut self.process().fold.state.base;
+        base.title.clone_from(&run.title);
+        base.about.clone_from(&run.about);
     }
 
     fn follow(&self) {

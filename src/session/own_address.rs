@@ -1,21 +1,216 @@
-//! Where other machines can reach this one.
+//! Where other machines on the local network can reach this one.
+//!
+//! The route to the Internet doesn't tell, because it may lead through a VPN, or be missing. So the interfaces are compared.
 
+use crate::timer;
+use if_addrs::{IfAddr, Interface};
 use std::net::{IpAddr, Ipv4Addr, UdpSocket};
+use std::time::Duration;
+use tokio::time::{Instant, Interval};
 
-/// The address of this machine in its network; `None` if it has none.
-pub(crate) fn own_address() -> Option<IpAddr> {
-    // Without a route to the Internet, an address in any network that this machine is connected to.
-    let routes = std::fs::read_to_string("/proc/net/route").unwrap_or_default();
-    let networks = routes.lines().filter_map(|line| u32::from_str_radix(line.split_whitespace().nth(1)?, 16).ok());
-    let others = networks.map(|network| {
-        let [a, b, c, d] = network.to_ne_bytes();
-        Ipv4Addr::new(a, b, c, d | 1)
-    });
+/// How often the interfaces are listed, to notice that the machine has joined or left a network.
+const CHECK_INTERVAL: Duration = Duration::from_secs(2);
+
+/// An address that only the default route leads to, because it is reserved for documentation.
+const ON_THE_INTERNET: (Ipv4Addr, u16) = (Ipv4Addr::new(192, 0, 2, 1), 9);
+
+/// How the names of VPN interfaces begin, in lower case. Some of them imitate Ethernet.
+const TUNNEL_NAMES: [&str; 11] =
+    ["tun", "tap", "utun", "wg", "zt", "feth", "ham", "tailscale", "zerotier", "openvpn", "wireguard"];
+/// How the hardware addresses of Cisco's, GlobalProtect's, Fortinet's and OpenVPN's adapters begin. Windows names them like any other.
+const TUNNEL_MACS: [&[u8]; 4] = [&[0x00, 0x05, 0x9a], &[0x02, 0x50, 0x41], &[0x00, 0x09, 0x0f], &[0x00, 0xff]];
+
+/// How the names of the networks for containers and virtual machines begin, in lower case.
+const GUEST_NAMES: [&str; 15] = [
+    "docker",
+    "br-",
+    "podman",
+    "cni",
+    "flannel",
+    "lxc",
+    "lxd",
+    "incus",
+    "virbr",
+    "vboxnet",
+    "virtualbox",
+    "vmnet",
+    "vmware",
+    "bridge1",
+    "vethernet",
+];
+/// How the hardware address of VirtualBox's host-only adapter begins.
+const VIRTUALBOX_MAC: [u8; 3] = [0x0a, 0x00, 0x27];
+
+/// The address of this machine in its local network; `None` if it has none.
+fn own_address() -> Option<IpAddr> {
+    let interfaces = if_addrs::get_if_addrs().unwrap_or_default();
+    choose(&interfaces, default_route_source())
+}
+
+/// Knows this machine's address in its local network, and notices when that changes.
+pub(crate) struct AddressWatcher {
+    current: Option<IpAddr>,
+    timer: Interval,
+}
+
+impl AddressWatcher {
+    pub(crate) fn new() -> Self {
+        Self { current: own_address(), timer: timer::every(CHECK_INTERVAL, Instant::now() + CHECK_INTERVAL) }
+    }
+
+    pub(crate) const fn current(&self) -> Option<IpAddr> {
+        self.current
+    }
+
+    /// Waits until the address is another one. Cancelling it loses no change.
+    pub(crate) async fn changed(&mut self) {
+        let before = self.current;
+        while self.current == before {
+            self.timer.tick().await;
+            self.current = own_address();
+        }
+    }
+}
+
+/// The address from which this machine reaches the Internet.
+fn default_route_source() -> Option<IpAddr> {
     // Connecting a UDP socket sends nothing, but determines the interface.
-    let address_toward = |other: Ipv4Addr| {
-        let socket = UdpSocket::bind((Ipv4Addr::UNSPECIFIED, 0)).ok()?;
-        socket.connect((other, 9)).ok()?;
-        Some(socket.local_addr().ok()?.ip())
-    };
-    std::iter::once(Ipv4Addr::new(192, 0, 2, 1)).chain(others).find_map(address_toward)
+    let socket = UdpSocket::bind((Ipv4Addr::UNSPECIFIED, 0)).ok()?;
+    socket.connect(ON_THE_INTERNET).ok()?;
+    Some(socket.local_addr().ok()?.ip())
+}
+
+/// How likely it is that a neighbor can dial an address. An earlier field outweighs all later ones.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct Rank {
+    is_no_tunnel: bool,
+    has_subnet: bool,
+    /// A machine gives itself a link-local address when no router answers.
+    is_assigned: bool,
+    /// Tailscale uses the shared range 100.64.0.0/10, but so do some campus networks.
+    is_outside_shared_range: bool,
+    has_default_route: bool,
+    is_private: bool,
+}
+
+/// The best address of these interfaces, and the first of equally good ones. `routed` is the source of the default route.
+fn choose(interfaces: &[Interface], routed: Option<IpAddr>) -> Option<IpAddr> {
+    let ranked = interfaces.iter().rev().filter_map(|interface| Some((rank(interface, routed)?, interface.ip())));
+    ranked.max_by(|one, other| one.0.cmp(&other.0)).map(|(_, address)| address)
+}
+
+/// Returns `None` for an address that is of no use to a neighbor.
+fn rank(interface: &Interface, routed: Option<IpAddr>) -> Option<Rank> {
+    let IfAddr::V4(address) = &interface.addr else { return None };
+    if address.is_loopback() || !interface.is_oper_up() {
+        return None;
+    }
+
+    // The default route makes a bridge part of the real network, and a tunnel the last resort.
+    let has_default_route = routed == Some(interface.ip());
+    let is_tunnel = is_tunnel(interface);
+    if !has_default_route && (is_tunnel || is_for_guests(interface)) {
+        return None;
+    }
+
+    Some(Rank {
+        is_no_tunnel: !is_tunnel,
+        has_subnet: address.netmask != Ipv4Addr::BROADCAST,
+        is_assigned: !address.is_link_local(),
+        is_outside_shared_range: !matches!(address.ip.octets(), [100, 64..=127, ..]),
+        has_default_route,
+        is_private: address.ip.is_private(),
+    })
+}
+
+fn is_tunnel(interface: &Interface) -> bool {
+    let Some(mac) = interface.mac_addr else { return true };
+    let has_tunnel_mac = TUNNEL_MACS.iter().any(|start| mac.0.starts_with(start));
+    interface.is_p2p || has_tunnel_mac || is_named(interface, &TUNNEL_NAMES)
+}
+
+/// Whether an interface leads to this machine's own containers or virtual machines.
+fn is_for_guests(interface: &Interface) -> bool {
+    let is_virtualbox = interface.mac_addr.is_some_and(|mac| mac.0.starts_with(&VIRTUALBOX_MAC));
+    is_virtualbox || is_named(interface, &GUEST_NAMES)
+}
+
+fn is_named(interface: &Interface, starts: &[&str]) -> bool {
+    let name = interface.name.to_lowercase();
+    starts.iter().any(|start| name.starts_with(start))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use if_addrs::{IfOperStatus, Ifv4Addr, MacAddr};
+
+    const WIFI: &str = "192.168.1.20/24";
+
+    /// A running interface that looks like Ethernet.
+    fn interface(name: &str, network: &str) -> Interface {
+        let (ip, prefix) = network.split_once('/').unwrap();
+        let prefixlen: u8 = prefix.parse().unwrap();
+        let netmask = Ipv4Addr::from(u32::MAX << (32 - prefixlen));
+        Interface {
+            name: name.to_owned(),
+            addr: IfAddr::V4(Ifv4Addr { ip: ip.parse().unwrap(), netmask, prefixlen, broadcast: None }),
+            index: None,
+            oper_status: IfOperStatus::Up,
+            is_p2p: false,
+            mac_addr: Some(MacAddr([0x3c, 0x22, 0xfb, 1, 2, 3])),
+            #[cfg(windows)]
+            adapter_name: String::new(),
+        }
+    }
+
+    #[test]
+    fn local_network_beats_a_vpn_that_has_the_default_route() {
+        let vpns = [
+            Interface { is_p2p: true, ..interface("work", "10.8.0.2/24") },
+            Interface { mac_addr: None, ..interface("Mullvad", "10.64.7.3/16") },
+            Interface { mac_addr: Some(MacAddr([0x00, 0x05, 0x9a, 0x3c, 0x7a, 0])), ..interface("Ethernet 2", "10.9.0.2/20") },
+            interface("tap0", "10.8.0.2/24"),
+            interface("Ethernet 3", "10.8.0.2/32"),
+            interface("mesh", "100.101.102.103/10"),
+        ];
+        let wifi = interface("en0", WIFI);
+        for vpn in vpns {
+            assert_eq!(choose(&[vpn.clone(), wifi.clone()], Some(vpn.ip())), Some(wifi.ip()), "{}", vpn.name);
+        }
+    }
+
+    #[test]
+    fn machine_without_a_network_has_no_address() {
+        let mut interfaces = vec![
+            interface("lo", "127.0.0.1/8"),
+            interface("docker0", "172.17.0.1/16"),
+            interface("virbr0", "192.168.122.1/24"),
+            interface("bridge100", "192.168.64.1/24"),
+            interface("vEthernet (WSL)", "172.20.0.1/20"),
+            interface("tailscale0", "100.101.102.103/32"),
+            Interface { oper_status: IfOperStatus::Down, ..interface("eth0", "10.0.0.2/24") },
+        ];
+        assert_eq!(choose(&interfaces, None), None);
+
+        let wifi = interface("wlan0", WIFI);
+        interfaces.push(wifi.clone());
+        assert_eq!(choose(&interfaces, None), Some(wifi.ip()));
+    }
+
+    #[test]
+    fn default_route_decides_between_real_networks() {
+        for name in ["eth0", "br-lan", "vEthernet (External)"] {
+            let routed = interface(name, "10.0.0.2/24");
+            assert_eq!(choose(&[interface("wlan0", WIFI), routed.clone()], Some(routed.ip())), Some(routed.ip()), "{name}");
+        }
+    }
+
+    #[test]
+    fn unusual_network_is_better_than_none() {
+        let cable = interface("en5", "169.254.3.4/16");
+        let campus = interface("wlan0", "100.70.1.2/16");
+        assert_eq!(choose(std::slice::from_ref(&cable), None), Some(cable.ip()));
+        assert_eq!(choose(&[cable, campus.clone()], None), Some(campus.ip()));
+    }
 }

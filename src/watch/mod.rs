@@ -11,6 +11,8 @@ mod conversation;
 pub(crate) mod dashboard;
 mod feed;
 #[cfg(feature = "rpc")]
+mod invitation;
+#[cfg(feature = "rpc")]
 pub(crate) mod operator;
 #[cfg(feature = "rpc")]
 mod remote;

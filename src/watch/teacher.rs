@@ -1,10 +1,10 @@
 //! The session of a teacher, who runs the node that a class joins.
 
 use super::dashboard::{RemoteNodes, Watch, pass_on};
+use super::invitation::Invitation;
 use crate::error::CliError;
 use crate::output::{report, write_stderr};
-use crate::page;
-use crate::session::own_address::own_address;
+use crate::session::own_address::AddressWatcher;
 use crate::session::{Outputs, RunClock, Session, SessionPlan, own_node, signals, thread_count};
 use crate::shutdown::Shutdown;
 use crate::timer;
@@ -13,11 +13,10 @@ use rumormill_node::chain::ChainSpec;
 use rumormill_node::net::Workers;
 use rumormill_node::proto::{Config, EventSink};
 use rumormill_scenario::class::{Aggregator, Class, ClassReport, Collector, Members};
-use rumormill_scenario::state::model::{Answer, Host, HostCommand, HostReport, LogLevel, RunKind};
+use rumormill_scenario::state::model::{Answer, Host, HostCommand, HostReport, RunKind};
 use rumormill_scenario::state::{Record, RunEvent, RunInfo, tee};
 use rumormill_scenario::system_time;
-use std::net::{Ipv4Addr, SocketAddr};
-use std::path::Path;
+use std::net::Ipv4Addr;
 use std::pin::pin;
 use std::process::ExitCode;
 use std::sync::Arc;
@@ -48,7 +47,12 @@ pub(crate) async fn run(watch: &Watch<'_>, port: u16, shutdown: Shutdown) -> Res
     // A class follows its own state, even without a dashboard.
     let plan = SessionPlan { has_state_readers: true, ..SessionPlan::new(watch.display, watch.record) };
     let mut session = Session::open(&plan, info, RunClock::default(), |_| {})?;
-    let mut teacher = Teacher::start(watch, port, &mut session).await?;
+    let mut teacher = Teacher::start(watch, port, &session).await?;
+
+    let invitation = Invitation::open(watch, teacher.node.address().map_or(port, |address| address.port()))?;
+    let mut address = AddressWatcher::new();
+    let how_to_join = invitation.publish(address.current(), &mut session);
+    write_stderr(format_args!("{how_to_join}"));
 
     let (sender, mut commands) = mpsc::unbounded_channel();
     // A command can arrive after the run has ended.
@@ -64,6 +68,12 @@ pub(crate) async fn run(watch: &Watch<'_>, port: u16, shutdown: Shutdown) -> Res
             reason = &mut shut_down => break reason,
             _ = due.tick() => teacher.tick().await,
             Some(command) = commands.recv() => teacher.run(command).await,
+            () = address.changed() => {
+                let how_to_join = invitation.publish(address.current(), &mut session);
+                if !plan.has_dashboard() {
+                    write_stderr(format_args!("{how_to_join}"));
+                }
+            }
         }
     };
 
@@ -91,7 +101,7 @@ pub(super) struct Teacher {
 }
 
 impl Teacher {
-    async fn start(watch: &Watch<'_>, port: u16, session: &mut Session) -> Result<Self, CliError> {
+    async fn start(watch: &Watch<'_>, port: u16, session: &Session) -> Result<Self, CliError> {
         let start = session.info.start;
         let outputs = Arc::clone(&session.outputs);
         let report = watch.report.is_some().then(|| Arc::new(ClassReport::new(start)));
@@ -106,7 +116,6 @@ impl Teacher {
         let members = Members::default();
         let collector = Collector::new(aggregator.clone(), members.clone(), watch.name.to_owned());
         let node = start_node(port, watch.origins, events, collector).await?;
-        invite(watch, node.address().map_or(port, |address| address.port()), session)?;
         outputs.control(RunEvent::Ranking { places: Vec::new() });
 
         let remote = RemoteNodes::new(Host::class(), watch.nodes.to_vec(), watch.token.clone(), aggregator);
@@ -169,33 +178,6 @@ fn aggregate(events: EventSink, outputs: Arc<Outputs>, report: Option<Arc<ClassR
         pass_on(record, &events, &outputs);
     };
     Aggregator::new(output, 1, system_time)
-}
-
-/// Serves the page, and tells people how to join.
-fn invite(watch: &Watch<'_>, port: u16, session: &mut Session) -> Result<(), CliError> {
-    let address = own_address();
-    let joined = address.map_or_else(|| format!("HOST:{port}"), |address| SocketAddr::new(address, port).to_string());
-    // After the name of the program, the header shows the whole command all the time.
-    session.info.title = format!("node --join {joined}");
-    let hint = if address.is_some() { "" } else { ", with the address of this machine as HOST" };
-    let mut text = format!("To join, run: rumormill {}{hint}", session.info.title);
-
-    match page::serve_class(port, watch.page.map(Path::to_owned), watch.origins) {
-        Ok(page) => {
-            let host = address.map_or_else(|| "HOST".to_owned(), |address| address.to_string());
-            let link = format!("http://{host}:{page}/#join={port}");
-            text.push_str(&format!("\nOr open {link} in a browser"));
-            let code = watch.display.format().is_none().then(|| page::qr_code(&link));
-            session.info.about = [text.clone(), code.unwrap_or_default()].join("\n");
-        }
-        Err(error) if watch.page.is_some() => return Err(error),
-        // A program that was built without the page still runs a class.
-        Err(_) => session.info.about.clone_from(&text),
-    }
-
-    write_stderr(format_args!("{text}"));
-    session.outputs.control(RunEvent::Log { level: LogLevel::Info, node: None, target: "watch".to_owned(), text });
-    Ok(())
 }
 
 /// Starts the node that others join.

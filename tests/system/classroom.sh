@@ -35,6 +35,8 @@ for student in $(seq "$students"); do
         --ephemeral --tries 50 --headless
 done
 for student in $(seq "$students"); do until_ok shown "student$student "; done
+# The teacher had no address at the start.
+until_ok shown "rumormill node --join 10.78."
 echo "$students students on one dashboard, none of which can reach another"
 
 for child in "${children[@]}"; do kill "$child" 2>/dev/null || true; done

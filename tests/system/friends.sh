@@ -43,7 +43,7 @@ sees "$ann" "--listen 0.0.0.0"
 sees "$ben" "rumormill node 8080 --listen 0.0.0.0"
 close "$ann"
 open "$ann" "$(shown "$ben" "rumormill node .*")"
-sees "$ann" "rumormill node 8081 10.79.0.1:8080"
+sees "$ann" "rumormill node 8081 10.79.0.1:8080 --listen 0.0.0.0"
 sees "$ben" "Try M"
 
 press "$ben" M "can you hear me?" Enter
@@ -80,4 +80,9 @@ sees "$ann" "alone at block 11"
 press "$ben" u
 sees "$ben" "You lost 150.00 in rewards"
 sees "$ben" "3 of your blocks"
+
+# The command for friends follows the machine to another network.
+ip -n "$ann" addr flush dev eth0
+ip -n "$ann" addr add 10.80.0.1/24 dev eth0
+sees "$ann" "rumormill node 8081 10.80.0.1:8080"
 echo "two hosts connect, swap rumors, pay, ban each other and split, with only their screens"

@@ -2,25 +2,44 @@
 
 use super::plan::StartPlan;
 use crate::config::Settings;
-use crate::session::own_address::own_address;
-use rumormill_scenario::state::model::Directions;
-use std::net::SocketAddr;
+use crate::session::Outputs;
+use crate::session::own_address::AddressWatcher;
+use rumormill_scenario::state::model::{Directions, HostReport};
+use std::convert::Infallible;
+use std::net::{IpAddr, SocketAddr};
 use std::path::Path;
 
-/// `cluster` is the value of `--cluster`, and `listening` the address that the node has got.
-pub(super) fn of(plan: &StartPlan<'_>, settings: &Settings, cluster: Option<&Path>, listening: Option<SocketAddr>) -> Directions {
+/// Gives the dashboard its directions, and new ones whenever this machine's address changes. `cluster` is the value of `--cluster`,
+/// and `listening` the address that the node has got.
+pub(super) async fn keep_current(
+    plan: &StartPlan<'_>,
+    settings: &Settings,
+    cluster: Option<&Path>,
+    listening: Option<SocketAddr>,
+    outputs: &Outputs,
+) -> Infallible {
     let dialed_ports = settings.peers.iter().map(|peer| peer.port).collect();
-    match cluster {
-        // Only this machine has the cluster's directory.
-        Some(cluster) => {
-            Directions { address: None, options: vec!["--cluster".to_owned(), cluster.display().to_string()], dialed_ports }
-        }
-        None => Directions { address: listening.and_then(on_network), options: options(plan, settings), dialed_ports },
+    let options = match cluster {
+        Some(cluster) => vec!["--cluster".to_owned(), cluster.display().to_string()],
+        None => options(plan, settings),
+    };
+    let directions = Directions { address: None, options, dialed_ports };
+
+    let mut watcher = AddressWatcher::new();
+    loop {
+        let address = match listening {
+            // Only this machine has a cluster's directory.
+            Some(listening) if cluster.is_none() => on_network(listening, watcher.current()),
+            _ => None,
+        };
+        outputs.report(HostReport::Directions(Directions { address, ..directions.clone() }));
+        watcher.changed().await;
     }
 }
 
-fn on_network(listening: SocketAddr) -> Option<SocketAddr> {
-    let ip = if listening.ip().is_unspecified() { own_address()? } else { listening.ip() };
+/// Where other machines can dial a node, if `own` is this machine's address.
+fn on_network(listening: SocketAddr, own: Option<IpAddr>) -> Option<SocketAddr> {
+    let ip = if listening.ip().is_unspecified() { own? } else { listening.ip() };
     (!ip.is_loopback()).then_some(SocketAddr::new(ip, listening.port()))
 }
 

@@ -23,7 +23,6 @@ use plan::{Location, NodeKind, StartPlan};
 use rumormill_node::chain::NodeId;
 use rumormill_node::net::StopError;
 use rumormill_node::proto::ProtocolFactories;
-use rumormill_scenario::state::model::HostReport;
 use std::path::PathBuf;
 use std::process::ExitCode;
 
@@ -93,12 +92,13 @@ async fn run_steps(
         None => return Ok(shutdown.reason().map_or(ExitCode::SUCCESS, Reason::exit_code)),
     };
 
-    if plan.session.has_dashboard() {
-        let directions = directions::of(&plan, &configuration.settings, arguments.cluster.as_deref(), running.node.address());
-        session.shared.outputs.report(HostReport::Directions(directions));
-    }
-
-    let reason = serve::serve(&plan, arguments.traffic, &mut running, &session.shared.outputs, shutdown).await;
+    let outputs = &session.shared.outputs;
+    let cluster = arguments.cluster.as_deref();
+    let directions = directions::keep_current(&plan, &configuration.settings, cluster, running.node.address(), outputs);
+    let reason = tokio::select! {
+        never = directions, if plan.session.has_dashboard() => match never {},
+        reason = serve::serve(&plan, arguments.traffic, &mut running, outputs, shutdown) => reason,
+    };
 
     let last_commit = stop::stop(&plan, running, session, shutdown).await;
     exit_code(reason, last_commit)

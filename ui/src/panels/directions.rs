@@ -8,12 +8,16 @@ use crate::widgets::list::rows;
 use ratatui::layout::Rect;
 use rumormill_scenario::state::model::{AbsentPeer, Capability, Node};
 use rumormill_scenario::values::shell;
-use std::net::{Ipv4Addr, SocketAddr};
+use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::time::Duration;
 
 const INDENT: usize = 3;
 /// Columns between a text and what to type.
 const GAP: usize = 2;
+/// Ends a row whose command goes on in the next one, so that a shell reads both as one. On Windows, that is PowerShell.
+const CONTINUATION: &str = if cfg!(windows) { " `" } else { " \\" };
+/// Explains the options of a friend's command. It fits into one row of the smallest screen.
+const FRIEND_NOTE: &str = "--listen lets others on your network connect too. --name NAME is optional.";
 /// How long to wait for a peer that has gone offline or was dropped, before suggesting another.
 const PATIENCE: Duration = Duration::from_secs(60);
 
@@ -41,29 +45,53 @@ pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, node: &Node, listed:
     list
 }
 
-/// Shows the command for further friends, if the `listed` rows and their header leave room for it.
-pub(super) fn draw_invitation(ctx: &mut RenderContext<'_>, area: Rect, listed: usize) {
-    let lines = fit(invitation(ctx).into_iter().collect(), area);
-    if listed + lines.len() < area.height.into() {
-        draw_lines(ctx, layout::bottom(area, rows(lines.len(), 0)).1, &lines);
-    }
+/// The rows that a node without peers needs in an area of this width, for the advice and the first peer that is missing.
+pub(crate) fn height(ctx: &RenderContext<'_>, area: Rect, node: &Node) -> usize {
+    fit(advice(ctx, node), area).len() + node.absent_peers.len().min(1)
 }
 
-/// Aligns the commands. One that is too long gets rows of its own, because it is useless without its end.
+/// Shows the command for further friends and then its note, as far as the `listed` rows and their header leave room for them.
+pub(super) fn draw_invitation(ctx: &mut RenderContext<'_>, area: Rect, listed: usize) {
+    let room = usize::from(area.height).saturating_sub(listed + 1);
+    let mut lines = Vec::new();
+    for advice in invitation(ctx) {
+        let more = fit(vec![advice], area);
+        if lines.len() + more.len() > room {
+            break;
+        }
+        lines.extend(more);
+    }
+    draw_lines(ctx, layout::bottom(area, rows(lines.len(), 0)).1, &lines);
+}
+
+/// Aligns the commands where there is room. One that is too long gets rows of its own, because it is useless without its end.
 fn fit(advice: Vec<Advice>, area: Rect) -> Vec<Advice> {
     let columns = usize::from(area.width).saturating_sub(INDENT);
-    let texts = advice.iter().map(|advice| width(&advice.text) + GAP).max().unwrap_or(0);
+    let labeled = advice.iter().filter(|advice| !advice.typed.is_empty());
+    let aligned = labeled.map(|advice| width(&advice.text) + GAP).max().unwrap_or(0);
 
     let mut lines = Vec::new();
     for Advice { text, typed } in advice {
-        if typed.is_empty() || texts + width(&typed) <= columns {
-            lines.push(Advice { text: format!("{text:texts$}"), typed });
+        let starts = [aligned, width(&text) + GAP];
+        if typed.is_empty() {
+            lines.push(Advice { text, typed });
+        } else if let Some(start) = starts.into_iter().find(|start| start + width(&typed) <= columns) {
+            lines.push(Advice { text: format!("{text:start$}"), typed });
         } else {
             lines.push(Advice::new(&text, ""));
-            lines.extend(wrap(&typed, columns).into_iter().map(|part| Advice::new("", part)));
+            lines.extend(command_rows(&typed, columns).iter().map(|row| Advice::new("", row)));
         }
     }
     lines
+}
+
+/// Breaks a command into rows that can be pasted together.
+fn command_rows(command: &str, columns: usize) -> Vec<String> {
+    if width(command) <= columns {
+        return vec![command.to_owned()];
+    }
+    let parts = wrap(command, columns.saturating_sub(CONTINUATION.len()));
+    parts.join(&format!("{CONTINUATION}\n")).lines().map(str::to_owned).collect()
 }
 
 fn draw_lines(ctx: &mut RenderContext<'_>, area: Rect, lines: &[Advice]) {
@@ -83,14 +111,15 @@ fn advice(ctx: &RenderContext<'_>, node: &Node) -> Vec<Advice> {
         advice.push(start_missing(ctx, missing));
     } else if let Ok(own) = node.address.parse::<SocketAddr>() {
         let ip = if own.ip().is_unspecified() { Ipv4Addr::LOCALHOST.into() } else { own.ip() };
-        advice.push(Advice::new("Start a peer in another terminal:", &dial_command(ctx, SocketAddr::new(ip, own.port()))));
+        let arguments = dial_arguments(SocketAddr::new(ip, own.port()));
+        advice.push(Advice::new("Start a peer in another terminal:", &command(ctx, &arguments)));
         if own.ip().is_loopback() {
             advice.push(Advice::new("For friends on other machines:", "restart with --listen 0.0.0.0"));
         }
     }
-    advice.extend(invitation(ctx));
     advice
         .extend(ctx.key_label(Action::Connect).map(|key| Advice::new("Or connect to a running node:", &format!("press {key}"))));
+    advice.extend(invitation(ctx));
     advice
 }
 
@@ -133,19 +162,26 @@ fn start_missing(ctx: &RenderContext<'_>, address: SocketAddr) -> Advice {
         return Advice::new(&format!("Start :{port} in another terminal:"), &command(ctx, &format!("{port}{listen}")));
     }
 
-    let any = if ip.is_ipv4() { "0.0.0.0" } else { "::" };
-    Advice::new(&format!("Start it on {ip} with:"), &command(ctx, &format!("{port} --listen {any}")))
+    Advice::new(&format!("Start it on {ip} with:"), &command(ctx, &format!("{port} {}", listen_option(ip))))
 }
 
-fn invitation(ctx: &RenderContext<'_>) -> Option<Advice> {
-    let address = ctx.ui.host_status.directions.address?;
-    Some(Advice::new("A friend on your network types:", &dial_command(ctx, address)))
+/// The command for a friend and its note, or nothing if other machines can't dial the node.
+fn invitation(ctx: &RenderContext<'_>) -> Vec<Advice> {
+    let Some(address) = ctx.ui.host_status.directions.address else { return Vec::new() };
+    // Friends who didn't listen could reach each other only through this node.
+    let arguments = format!("{} {}", dial_arguments(address), listen_option(address.ip()));
+    vec![Advice::new("A friend types:", &command(ctx, &arguments)), Advice::new(FRIEND_NOTE, "")]
 }
 
-/// Starts a node that dials this one.
-fn dial_command(ctx: &RenderContext<'_>, own: SocketAddr) -> String {
+/// The option with which a node accepts other machines in the family of this address.
+const fn listen_option(ip: IpAddr) -> &'static str {
+    if ip.is_ipv4() { "--listen 0.0.0.0" } else { "--listen ::" }
+}
+
+/// The port and the peer of a node that dials this one.
+fn dial_arguments(own: SocketAddr) -> String {
     let port = own.port().checked_add(1).unwrap_or(u16::MAX - 1);
-    command(ctx, &format!("{port} {}", shell::quote(&own.to_string())))
+    format!("{port} {}", shell::quote(&own.to_string()))
 }
 
 fn command(ctx: &RenderContext<'_>, arguments: &str) -> String {

@@ -11,7 +11,7 @@ pub(crate) mod cards;
 pub(crate) mod catch_up;
 pub(crate) mod chain;
 mod chat;
-mod directions;
+pub(crate) mod directions;
 pub(crate) mod downloads;
 pub(crate) mod events;
 pub(crate) mod expectations;

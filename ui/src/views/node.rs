@@ -12,7 +12,7 @@ use crate::keys::Action;
 use crate::panels::events::Events;
 use crate::panels::peer_table::Peers;
 use crate::panels::relays::Relays;
-use crate::panels::{bandwidth, cards, downloads, header, mining, values};
+use crate::panels::{bandwidth, cards, directions, downloads, header, mining, values};
 use crate::state::listening::Listening;
 use crate::state::peer_rows::PeerRow;
 use crate::state::{RenderContext, UiState};
@@ -188,7 +188,11 @@ impl View for NodePage {
             && ctx.ui.selected_node().is_some_and(|node| has_long_download(node) && downloads::Map::of(ctx, node).is_some());
         let [large, low] = if is_downloading { [DOWNLOAD, RELAYS] } else { [RELAYS, CHAIN] };
         let size = Size::of(ctx.buf.area);
-        let table = rows(ctx.ui.peer_room.rows(), size.border_rows() + 1);
+        let mut table = rows(ctx.ui.peer_room.rows(), size.border_rows() + 1);
+        if let Some(node) = ctx.ui.single_node().filter(|node| node.peers.is_empty()) {
+            let inside = if size == Size::Full { layout::inset(area) } else { area };
+            table = table.max(rows(directions::height(ctx, inside, node), size.border_rows()));
+        }
         if size != Size::Full {
             let mut stack = Stack::new(ctx, area, table);
             if is_chatting {

@@ -63,6 +63,35 @@ fn peer_is_awaited_for_a_minute_unless_it_has_died() {
     assert_shows(&mut showing(run.run_snapshot(64_000)), &["rumormill node 8001\n"]);
 }
 
+fn inviting(peers: u32, options: &[&str]) -> App {
+    let mut run = own_node(peers);
+    run.event(0, 0, Event::Listening { address: "0.0.0.0:8080".parse().unwrap() });
+
+    let address = "192.168.100.200:8080".parse().ok();
+    let options = options.iter().map(|word| (*word).to_owned()).collect();
+    run.run_state.report(HostReport::Directions(Directions { address, options, ..Directions::default() }));
+    showing(run.run_snapshot(1_000))
+}
+
+#[test]
+fn only_the_command_for_a_friend_listens_on_the_network() {
+    let for_friend = "rumormill node 8081 192.168.100.200:8080 --listen 0.0.0.0\n";
+    let notes = ["--listen lets others", "--name NAME"];
+    for peers in [0, 2] {
+        assert_shows(&mut inviting(peers, &[]), &[for_friend]);
+        assert_shows(&mut inviting(peers, &[]), &notes);
+    }
+    assert_shows(&mut inviting(0, &[]), &["rumormill node 8081 127.0.0.1:8080\n", "press a"]);
+}
+
+#[test]
+#[cfg(unix)]
+fn long_command_is_continued_and_displaces_no_advice() {
+    let mut app = inviting(0, &["--network", "chess-club", "--transport", "quic"]);
+    let for_friend = "192.168.100.200:8080 --listen 0.0.0.0 --network \\\n   chess-club --transport quic\n";
+    assert_shows(&mut app, &[for_friend, "--name NAME", "press a"]);
+}
+
 #[test]
 fn command_for_a_friend_gives_way_only_to_peers() {
     for (peers, is_shown) in [(0, true), (3, true), (4, false)] {
@@ -70,7 +99,7 @@ fn command_for_a_friend_gives_way_only_to_peers() {
         run.run_state.report(HostReport::Directions(Directions { address: "[fd00::1]:8080".parse().ok(), ..Default::default() }));
 
         let page = screen(&mut showing(run.run_snapshot(1_000)), SMALL);
-        assert_eq!(page.contains("rumormill node 8081 '[fd00::1]:8080'"), is_shown, "{page}");
+        assert_eq!(page.contains("rumormill node 8081 '[fd00::1]:8080' --listen ::\n"), is_shown, "{page}");
     }
 }
 
