@@ -148,17 +148,8 @@ fn unknown_receiver(ui: &UiState, name: &str) -> String {
     format!("{mistake}: name a node or peer{example}, or an account of 64 digits")
 }
 
-/// The former peer that the user has selected, or else the last one to leave a node that is now alone.
-fn absent_receiver(ui: &UiState) -> Option<&Peer> {
-    let node = ui.selected_node()?;
-    let former: Vec<&Peer> = node.absent_peers.iter().filter_map(|peer| peer.last_seen.as_deref()).collect();
-    let selected = former.iter().find(|peer| ui.peer.as_ref() == Some(&peer.id));
-    if node.peers.is_empty() { selected.or(former.first()).copied() } else { selected.copied() }
-}
-
-/// The form for a payment of the selected node. It proposes the `connected` peer as the receiver, or else one that has left.
-pub(crate) fn form(ui: &UiState, connected: Option<&Peer>) -> PopUp {
-    let peer = connected.or_else(|| absent_receiver(ui));
+/// The form for a payment of the selected node. It proposes a peer as the receiver.
+pub(crate) fn form(ui: &UiState, peer: Option<&Peer>) -> PopUp {
     let receiver = peer.map(|peer| peer.name.clone()).unwrap_or_default();
     let fields = [("receiver", receiver), ("amount", String::new()), ("fee", format::coins(DEFAULT_FEE))];
     let balance = ui.selected_node().map_or(0, |node| node.balance);

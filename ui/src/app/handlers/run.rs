@@ -18,7 +18,7 @@ pub(crate) fn perform(action: Action, view: &dyn View, ui: &UiState) -> Outcome 
         Action::Traffic => Outcome::Send(HostCommand::Run(RunRequest::ToggleTraffic)),
         Action::Dismiss => Outcome::Send(HostCommand::Run(RunRequest::Dismiss(ui.node))),
         Action::Pay => {
-            let peer = view.selected_peer(ui).and_then(PeerRow::connected);
+            let peer = view.selected_peer(ui).and_then(PeerRow::last_seen);
             Outcome::Prompt(payment::form(ui, peer))
         }
         Action::Spam | Action::InvalidBlocks | Action::ForgedPayments | Action::Mining | Action::AllMining => {
