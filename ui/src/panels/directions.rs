@@ -6,7 +6,7 @@ use crate::keys::Action;
 use crate::state::{Condition, RenderContext};
 use crate::widgets::list::rows;
 use ratatui::layout::Rect;
-use rumormill_scenario::state::model::{AbsentPeer, Capability, Node};
+use rumormill_scenario::state::model::{AbsentPeer, Capability, EndedBy, Node};
 use rumormill_scenario::values::shell;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::time::Duration;
@@ -107,6 +107,7 @@ fn advice(ctx: &RenderContext<'_>, node: &Node) -> Vec<Advice> {
     }
 
     let mut advice = Vec::new();
+    advice.extend(press(ctx, Action::AddNode, "Add a practice peer:"));
     if let Some(missing) = missing_node(ctx, node) {
         advice.push(start_missing(ctx, missing));
     } else if let Ok(own) = node.address.parse::<SocketAddr>() {
@@ -117,10 +118,14 @@ fn advice(ctx: &RenderContext<'_>, node: &Node) -> Vec<Advice> {
             advice.push(Advice::new("For friends on other machines:", "restart with --listen 0.0.0.0"));
         }
     }
-    advice
-        .extend(ctx.key_label(Action::Connect).map(|key| Advice::new("Or connect to a running node:", &format!("press {key}"))));
+    advice.extend(press(ctx, Action::Connect, "Or connect to a running node:"));
     advice.extend(invitation(ctx));
     advice
+}
+
+/// Returns `None` if the action has no key on this dashboard.
+fn press(ctx: &RenderContext<'_>, action: Action, text: &str) -> Option<Advice> {
+    Some(Advice::new(text, &format!("press {}", ctx.key_label(action)?)))
 }
 
 /// Why starting another node wouldn't help.
@@ -135,14 +140,19 @@ fn obstacle(ctx: &RenderContext<'_>, node: &Node) -> Option<&'static str> {
         Some("No peer is connected.")
     } else if !node.bans.is_empty() || node.absent_peers.iter().any(|peer| peer.has_banned_node()) {
         Some("The nodes reconnect a few seconds after the ban ends.")
-    } else if missing_node(ctx, node).is_none() && node.absent_peers.iter().any(|peer| may_return(ctx, peer)) {
+    } else if missing_node(ctx, node).is_none() && node.absent_peers.iter().any(|peer| may_return(ctx, node, peer)) {
         Some("Waiting for your peers to return.")
     } else {
         None
     }
 }
 
-fn may_return(ctx: &RenderContext<'_>, peer: &AbsentPeer) -> bool {
+fn may_return(ctx: &RenderContext<'_>, node: &Node, peer: &AbsentPeer) -> bool {
+    // A practice peer leaves only when the user has removed it.
+    if peer.ended_by == Some(EndedBy::Peer) && peer.last_seen.as_ref().is_some_and(|seen| seen.is_practice_peer_of(node)) {
+        return false;
+    }
+
     let is_recent = ctx.snapshot.clock.elapsed.saturating_sub(peer.since) < PATIENCE;
     is_recent && peer.last_seen.is_some() && !peer.is_not_answering()
 }

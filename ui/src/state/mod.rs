@@ -46,8 +46,8 @@ use rumormill_node::small_map::SmallMap;
 use rumormill_scenario::preset::Stage;
 use rumormill_scenario::state::diagnosis::Assessment;
 use rumormill_scenario::state::model::{
-    Answer, ChainBlock, FaultKind, Host, HostCommand, HostKind, HostStatus, MessageCount, Node, NodeRequest, Past, Payment,
-    Relay, RelayKind, RunKind, Sequence, Severity, Snapshot, SyncDetails, Totals, UndoTarget, Undoable,
+    Answer, ChainBlock, FaultKind, FaultRequest, Host, HostCommand, HostKind, HostStatus, MessageCount, Node, NodeRequest, Past,
+    Payment, Relay, RelayKind, RunKind, Sequence, Severity, Snapshot, SyncDetails, Totals, UndoTarget, Undoable,
 };
 use rumormill_scenario::values::format;
 use spotlight::Spotlight;
@@ -120,7 +120,7 @@ pub(crate) struct Play {
     pub impairments: Impairments,
     /// The user has changed the run since the last answer, so the screen is out of date.
     awaits_answer: bool,
-    /// The user has done more than connect, and needs no suggestion.
+    /// The user has done more than get a peer, and needs no suggestion.
     pub has_acted: bool,
 }
 
@@ -273,7 +273,11 @@ impl UiState {
                 self.play.retarget.prepare(&self.snapshot);
             }
             self.play.awaits_answer = true;
-            self.play.has_acted |= !matches!(command, HostCommand::Node(_, NodeRequest::Connect { .. }));
+            let gets_peer = matches!(
+                command,
+                HostCommand::Node(_, NodeRequest::Connect { .. }) | HostCommand::Fault(FaultRequest::Add { .. })
+            );
+            self.play.has_acted |= !gets_peer;
         }
     }
 

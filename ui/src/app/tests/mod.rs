@@ -99,6 +99,7 @@ mod paths;
 mod payments;
 mod peers;
 mod pointer;
+mod practice_peers;
 mod problems;
 mod properties;
 mod rumors;
