@@ -125,7 +125,10 @@ fn advice(ctx: &RenderContext<'_>, node: &Node) -> Vec<Advice> {
 
 /// Returns `None` if the action has no key on this dashboard.
 fn press(ctx: &RenderContext<'_>, action: Action, text: &str) -> Option<Advice> {
-    Some(Advice::new(text, &format!("press {}", ctx.key_label(action)?)))
+    let key = ctx.key_label(action)?;
+    // In an open line, the key would only be a letter.
+    let keys = if ctx.rumor_line.is_some() { format!("press Esc, then {key}") } else { format!("press {key}") };
+    Some(Advice::new(text, &keys))
 }
 
 /// Why starting another node wouldn't help.

@@ -36,6 +36,13 @@ fn lone_node_suggests_a_practice_peer_and_adds_one() {
 }
 
 #[test]
+fn suggestion_begins_with_esc_while_the_user_types_a_rumor() {
+    let mut app = showing(own_node(0).run_snapshot(1_000));
+    press(&mut app, "M");
+    assert_shows(&mut app, &["press Esc, then A"]);
+}
+
+#[test]
 fn member_of_a_class_is_told_why_it_cannot_have_one() {
     let mut run = own_node(0);
     run.run_state.report(HostReport::Identity(Host { joined: Some(HostKind::Class), ..Host::single_node() }));
