@@ -1,7 +1,6 @@
 //! What a node knows about its peers.
 
 use super::{Direction, KindTraffic, Node, Obstacle, ReputationTerm};
-use crate::state::topics::names::PRACTICE_PROGRAM;
 use serde::{Deserialize, Serialize};
 use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
@@ -98,6 +97,9 @@ pub struct Peer {
 }
 
 impl Peer {
+    /// How the user agent of a practice peer begins.
+    pub(crate) const PRACTICE_PROGRAM: &str = "practice/";
+
     /// Blocks per second from it; `None` until two batches have arrived, and while none arrive.
     pub fn speed(&self) -> Option<f64> {
         (self.blocks_per_second > 0.0).then_some(self.blocks_per_second)
@@ -106,7 +108,7 @@ impl Peer {
     /// Whether this is a practice peer of `node`. Anybody can claim that, so it also has to connect from the node's own machine.
     #[doc(hidden)]
     pub fn is_practice_peer_of(&self, node: &Node) -> bool {
-        if !self.agent.starts_with(PRACTICE_PROGRAM) {
+        if !self.agent.starts_with(Self::PRACTICE_PROGRAM) {
             return false;
         }
 

@@ -1,7 +1,7 @@
 //! What nodes, peers and accounts are called.
 
 use crate::state::limits::{LEARNED_NAMES, NODES};
-use crate::state::model::replace_ids;
+use crate::state::model::{Peer, replace_ids};
 use crate::state::records::{NamedPeer, RunInfo};
 use crate::values::format::short_id;
 use rumormill_node::chain::{AccountId, NodeId};
@@ -41,13 +41,10 @@ pub fn agent_with_name(agent: &str, name: &str) -> String {
     format!("{agent} ({name})")
 }
 
-/// How the user agent of a practice peer begins.
-pub(crate) const PRACTICE_PROGRAM: &str = "practice/";
-
 /// The user agent of a practice peer: `practice/0.1.7 (p1)`.
 #[doc(hidden)]
 pub fn practice_agent(name: &str) -> String {
-    agent_with_name(&format!("{PRACTICE_PROGRAM}{}", env!("CARGO_PKG_VERSION")), name)
+    agent_with_name(&format!("{}{}", Peer::PRACTICE_PROGRAM, env!("CARGO_PKG_VERSION")), name)
 }
 
 /// The program in a user agent, and the name if it has a valid one.

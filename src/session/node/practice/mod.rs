@@ -3,7 +3,8 @@
 //! They keep everything in memory, don't listen, and dial only the user's node. So no other node ever learns of them.
 
 use super::sample_payments::{self, RESERVE};
-use crate::{rpc, timer};
+use crate::rpc::reachable;
+use crate::timer;
 use rumormill_node::Node;
 use rumormill_node::chain::{AccountId, ChainSpec, Transfer};
 use rumormill_node::net::{RequestError, Transport, Workers};
@@ -88,7 +89,7 @@ impl<'a> PracticePeers<'a> {
     /// The configuration of a practice peer. It mines only once [`Self::share_out_work`] has given it a rate.
     fn config(&self, name: &str) -> Result<Config, String> {
         let listening = self.own.address().ok_or("your node doesn't listen, so a practice peer cannot connect")?;
-        let address = rpc::reachable(listening);
+        let address = reachable(listening);
 
         let mut config = Config {
             agent: practice_agent(name),
