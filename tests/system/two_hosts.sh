@@ -1,3 +1,4 @@
+# shellcheck shell=bash
 # For tests in which people follow their screens: the hosts `ann` at 10.79.0.1 and `ben` at 10.79.0.2, each with a terminal of 80x24.
 source "$(dirname "${BASH_SOURCE[0]}")/common.sh"
 need ip iproute2
