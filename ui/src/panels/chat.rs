@@ -9,6 +9,7 @@ use crate::state::{Hit, RenderContext};
 use ratatui::layout::Rect;
 use rumormill_node::proto::rumor::MAX_LENGTH;
 use rumormill_scenario::state::model::Relay;
+use rumormill_scenario::values::format;
 
 /// Rows for rumors in a panel of the usual height. A taller one gives them a third of its rows.
 const USUAL_ROWS: usize = 6;
@@ -32,6 +33,8 @@ pub(super) struct Chat<'a> {
     /// The rumor that the user is typing.
     line: Option<&'a InputLine>,
     has_rule: bool,
+    /// The rumors that it has no room for.
+    hidden: usize,
 }
 
 impl<'a> Chat<'a> {
@@ -52,7 +55,7 @@ impl<'a> Chat<'a> {
         let line = ctx.rumor_line;
         let has_rule = line.is_some() || (!newest_first.is_empty() && inside.height >= ROOM_FOR_RULE);
         let free = inside.height.saturating_sub(u16::from(line.is_some()) + u16::from(has_rule));
-        let heights = share_rows(&demands, rows_for_rumors(free.into()));
+        let heights = share_rows(&demands, rows_for_rumors(free.into(), ctx.ui.here().enlarged));
 
         let mut entries = Vec::new();
         for ((relay, row), height) in newest_first.iter().zip(rows).zip(heights).rev() {
@@ -60,7 +63,13 @@ impl<'a> Chat<'a> {
                 entries.push(Entry { relay, row, height: height as u16 });
             }
         }
-        Self { entries, line, has_rule }
+        let hidden = newest_first.len() - entries.len();
+        Self { entries, line, has_rule, hidden }
+    }
+
+    /// Where to find the rumors that have no room, so that they don't look lost.
+    pub(super) fn note(&self) -> Option<String> {
+        (self.hidden > 0).then(|| format!("{} in Messages", format::plural(self.hidden as u64, "more rumor", "more rumors")))
     }
 
     /// The [keys](Relay::key) of the shown rumors, from the top down.
@@ -99,12 +108,12 @@ impl<'a> Chat<'a> {
     }
 }
 
-/// Draws the text that the user is typing, and says by how much it is too long for a rumor.
+/// Draws the text that the user is typing, and its length once that is too much for a rumor.
 fn draw_line(ctx: &mut RenderContext<'_>, row: Rect, line: &InputLine) {
     let theme = ctx.theme;
     let prompt = ctx.glyphs.set.choose("› ", "> ");
-    let excess = line.text().trim().chars().count().saturating_sub(MAX_LENGTH);
-    let warning = if excess == 0 { String::new() } else { format!(" {excess} too many") };
+    let length = line.text().trim().chars().count();
+    let warning = if length > MAX_LENGTH { format!(" {length}/{MAX_LENGTH} characters") } else { String::new() };
 
     let mut writer = ctx.line(layout::inset(row));
     let columns = writer.put(prompt, theme.ok).room().saturating_sub(width(&warning));
@@ -118,10 +127,10 @@ fn draw_line(ctx: &mut RenderContext<'_>, row: Rect, line: &InputLine) {
     }
 }
 
-/// How many of the `free` rows of a panel the rumors may take. The other messages keep about a third.
-fn rows_for_rumors(free: usize) -> usize {
-    let other_messages = (free + 1) / 3;
-    (free - other_messages).min(USUAL_ROWS.max(free / 3))
+/// How many of the `free` rows of a panel the rumors may take. The other messages keep at least about a third.
+fn rows_for_rumors(free: usize, is_enlarged: bool) -> usize {
+    let most = free - (free + 1) / 3;
+    if is_enlarged { most } else { most.min(USUAL_ROWS.max(free / 3)) }
 }
 
 /// The rows that a rumor needs to be read in full.

@@ -201,11 +201,11 @@ impl Relays {
     }
 
     pub(crate) fn draw(&mut self, ctx: &mut RenderContext<'_>, area: Rect) {
-        let note = self.note(ctx);
+        let chat = self.chat(ctx, ctx.inside_frame(area));
+        let note = self.note(ctx, &chat);
         let inside = ctx.frame(area, "Relayed messages", &note);
         self.rows = inside.height.into();
 
-        let chat = self.chat(ctx, inside);
         self.in_chat = chat.keys();
         let (above, below) = layout::top(inside, chat.height());
 
@@ -224,12 +224,13 @@ impl Relays {
     }
 
     /// What the list is narrowed to, for its frame.
-    fn note(&self, ctx: &RenderContext<'_>) -> String {
+    fn note(&self, ctx: &RenderContext<'_>, chat: &Chat<'_>) -> String {
         let through = if ctx.ui.is_single() { None } else { ctx.ui.shown_node() };
         ctx.join([
             self.kind.map(|kind| kind.into_str().to_owned()),
             through.map(|node| format!("through {}", ctx.snapshot.node_name(node))),
             filter_note(&self.filter),
+            chat.note(),
         ])
     }
 

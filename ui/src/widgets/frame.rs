@@ -24,16 +24,24 @@ impl RenderContext<'_> {
     /// Draws a frame with a title on the left and a note on the right, and returns the area inside. The frame of the panel with
     /// the focus has another color. Small screens have only a line above the panel.
     pub(crate) fn frame(&mut self, area: Rect, title: &str, note: &str) -> Rect {
-        let borders = if Size::of(self.buf.area) == Size::Full { Borders::ALL } else { Borders::TOP };
         let active = self.active;
-        let inside = self.draw_frame(area, borders, title, note, active);
+        let inside = self.draw_frame(area, self.borders(), title, note, active);
         if active {
             self.page_rows = inside.height;
         }
         inside
     }
 
-    /// The same with a note whose parts have their own styles. If there is no room for all, the gray ones go first, and then the last.
+    /// The area that [`Self::frame`] will return, for a note that depends on what fits into it.
+    pub(crate) fn inside_frame(&self, area: Rect) -> Rect {
+        Block::new().borders(self.borders()).inner(area.intersection(self.buf.area))
+    }
+
+    fn borders(&self) -> Borders {
+        if Size::of(self.buf.area) == Size::Full { Borders::ALL } else { Borders::TOP }
+    }
+
+    /// Draws a frame with a note whose parts have their own styles. If there is no room for all, the gray ones go first, and then the last.
     pub(crate) fn frame_with_counts(&mut self, area: Rect, title: &str, mut parts: Vec<(String, Style)>) -> Rect {
         let inside = self.frame(area, title, "");
         let DrawnFrame { area, title, has_bottom, .. } = self.last_frame;

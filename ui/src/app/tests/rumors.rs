@@ -212,7 +212,7 @@ fn line_sends_neither_nothing_nor_too_much() {
     let longest = "漢".repeat(MAX_LENGTH);
     assert_eq!(press(&mut app, &format!("{longest}q\n")), None);
     let page = screen(&mut app, SMALL);
-    assert!(page.contains("1 too many"), "{page}");
+    assert!(page.contains("81/80 characters"), "{page}");
     assert!(page.contains("this one has 81"), "{page}");
 
     press_code(&mut app, KeyCode::Backspace);
@@ -269,6 +269,25 @@ fn own_rumor_waits_until_a_peer_gets_it_or_its_time_is_up() {
     assert!(row_at(&mut visited, 3_000).ends_with("you → :8001"));
     assert!(row_at(&mut lonely, 301_000).ends_with("waiting"));
     assert!(row_at(&mut lonely, 301_001).ends_with("expired"));
+}
+
+#[test]
+fn rumors_without_room_are_counted_and_an_enlarged_panel_has_more() {
+    let mut run = node_with_peers(1);
+    for number in 0..12 {
+        hear(&mut run, 1_000 + number, 1, &format!("line {number}"));
+    }
+
+    let mut app = chatting(&mut run);
+    let page = screen(&mut app, SMALL);
+    let hidden = 12 - page.matches(" line ").count();
+    assert!(page.contains(&format!("{hidden} more rumors in Messages")), "{page}");
+
+    press_code(&mut app, KeyCode::Esc);
+    press(&mut app, "Z");
+    let page = screen(&mut app, SMALL);
+    assert_eq!(page.matches(" line ").count(), 12, "{page}");
+    assert!(!page.contains("more rumor"), "{page}");
 }
 
 #[test]
