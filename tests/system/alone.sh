@@ -15,6 +15,11 @@ sees "$ann" "p1 pays you .* p1 → you"
 sees "$ann" "p1 practice .* \+[1-9]"
 took=$((SECONDS - started))
 
+# The peer has to come back after each drop, or the ban never comes.
+press "$ann" ":misbehave spam 1m" Enter
+sees "$ann" "banned by p1"
+sees "$ann" "● p1 practice"
+
 press "$ann" u
 sees "$ann" "0 connected"
 sees "$ann" "Add a practice peer"

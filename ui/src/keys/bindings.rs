@@ -449,7 +449,7 @@ static TABLE: &[KeyBinding] = &[
     ),
     own_fault(Action::Spam, "spam", &[])
         .help("Makes a single node spam its peers, or stop")
-        .menu(Misbehave, "Spam your peers", "You flood them with pings. They see your reputation fall, until they ban you.")
+        .menu(Misbehave, "Spam your peers", "You flood them with pings. They see your reputation fall, and drop or ban you.")
         .or("Stop spamming", OWN_REFORM),
     own_fault(Action::InvalidBlocks, "invalid blocks", &[])
         .help("Makes a single node send invalid blocks, or stop")
@@ -461,7 +461,7 @@ static TABLE: &[KeyBinding] = &[
         .or("Stop invalid blocks", OWN_REFORM),
     own_fault(Action::ForgedPayments, "forged payments", &[])
         .help("Makes a single node forge payments, or stop")
-        .menu(Misbehave, "Forge payments", "Peers check each signature. They see your reputation fall, until they ban you.")
+        .menu(Misbehave, "Forge payments", "Peers check each signature. They see your reputation fall, and drop or ban you.")
         .or("Stop forging", OWN_REFORM),
     hint(Action::UndoSelected, "undo this", &[ch('U')]).faults(&[ViewId::Faults]).help("Undoes the selected fault"),
     hint(Action::Undo, "undo", &[ch('u')])

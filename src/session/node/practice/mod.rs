@@ -21,6 +21,9 @@ const MAX_PEERS: usize = 5;
 const TOTAL_HASH_RATE: u64 = Mining::DEFAULT_TRIES / 4;
 /// The time between two payments of one practice peer.
 const PAYMENT_INTERVAL: Duration = Duration::from_secs(3);
+/// A practice peer doesn't listen, so only it can restore the connection. It has to be quick, or a spammer's reputation recovers
+/// between the drops and never falls far enough for a ban.
+const LONGEST_REDIAL_PAUSE: Duration = Duration::from_millis(500);
 /// What a practice peer takes from the faucet when it runs low, in hundredths of a coin. Its first block can be minutes away.
 const POCKET_MONEY: u64 = 5_000;
 
@@ -100,6 +103,7 @@ impl<'a> PracticePeers<'a> {
             min_peers: 1,
             ..Config::default()
         };
+        config.timing.redial.1 = LONGEST_REDIAL_PAUSE;
         // Nobody reads its counters.
         config.timing.report = (Duration::ZERO, Duration::ZERO);
         if self.plan.is_pruned {
