@@ -63,8 +63,13 @@ pub(super) async fn serve(
             _ = fault_timer.tick(), if host.awaits_expiry() => host.advance_faults(),
             _ = traffic.tick(), if reads_traffic => node.command(Command::Read(Counters::Traffic)),
             _ = statistics.tick() => node.command(Command::Read(Counters::Statistics)),
-            () = host.payments.due() => drop(unless_shut_down(shutdown, host.payments.pay(node)).await),
-            () = host.practice_peers.due() => drop(unless_shut_down(shutdown, host.practice_peers.take_turn()).await),
+            // A payment that fails only skips its turn.
+            () = host.payments.due() => {
+                unless_shut_down(shutdown, host.payments.pay(node)).await;
+            }
+            () = host.practice_peers.due() => {
+                unless_shut_down(shutdown, host.practice_peers.take_turn()).await;
+            }
         }
     }
 }
