@@ -4,12 +4,12 @@ use super::super::finality;
 use super::super::scenario::Scenario;
 use super::claims::{self, Findings};
 use super::overheard::Overheard;
-use super::situations::{BAN_TIME, Situation, Stubborn};
+use super::situations::{BAN_TIME, RUMOR_INTERVAL, Situation, Stubborn};
 use super::truth::{Applied, Timeline, Truth};
 use super::views::Views;
 use super::wiretap::{Disguise, Tape, Wiretap};
 use rumormill_node::chain::NodeId;
-use rumormill_node::proto::{Command, Counters, EventSink, NodeBehavior, ProtocolFactories, State, Time};
+use rumormill_node::proto::{Command, Counters, EventSink, NodeBehavior, ProtocolFactories, State, Time, rumor};
 use rumormill_scenario::preset::{EngineKind, StagePanel};
 use rumormill_scenario::state::{Record, RunEvent};
 use rumormill_scenario::{
@@ -150,6 +150,16 @@ impl Oracle<'_> {
         Ok(())
     }
 
+    fn spread_rumor(&mut self) {
+        let Some(author) = self.scenario.situation.rumor_author(self.scenario.nodes) else { return };
+        let second = self.next_check.as_secs();
+
+        if second.is_multiple_of(RUMOR_INTERVAL.as_secs()) && self.backend.simulation().node(author as usize).is_some() {
+            let command = rumor::command(&format!("it's second {second}"));
+            self.backend.control(author, NodeAction::Command(command)).unwrap();
+        }
+    }
+
     fn check(&mut self) {
         for record in self.inbox.take() {
             self.views.update(record);
@@ -183,6 +193,7 @@ impl Backend for Oracle<'_> {
                     self.backend.control(node, NodeAction::Command(ban)).unwrap();
                 }
             }
+            self.spread_rumor();
             self.next_check += INTERVAL;
             self.is_over.store(self.next_check > self.scenario.duration + AFTERMATH, Ordering::Relaxed);
         }

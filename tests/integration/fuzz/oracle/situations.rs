@@ -16,6 +16,7 @@ use strum::VariantArray;
 
 const SECOND: Duration = Duration::from_secs(1);
 pub(super) const BAN_TIME: Duration = Duration::from_secs(10);
+pub(super) const RUMOR_INTERVAL: Duration = Duration::from_secs(3);
 pub(super) const LOSSY_NODE: u32 = 2;
 pub(super) const LOSS: Range<Duration> = Duration::from_secs(10)..Duration::from_secs(130);
 /// Blocks that `n0` has at the start of a download. A pruned node keeps at most 319.
@@ -83,8 +84,8 @@ impl Situation {
         use Claim::*;
         let special: &[Claim] = match self {
             Self::OneNode => return vec![Tip, Lifecycle, Alone, Mempool],
-            Self::Random | Self::FortyNodes => &[PeerHeight, InSync, Agreement, Path, Reputation],
-            Self::SecondNodeJoins => &[Alone, Downloaded, AddressBook],
+            Self::Random | Self::FortyNodes => &[PeerHeight, InSync, Agreement, Path, PathTime, Reputation],
+            Self::SecondNodeJoins => &[Alone, Downloaded, AddressBook, RumorWaits],
             Self::DeadNodes => &[ProblemCause, FaultShown],
             Self::StillChain => &[InSync, FaultShown],
             Self::Download => &[Downloading, Speed, Downloaded],
@@ -100,7 +101,7 @@ impl Situation {
             Self::SteadyDownload => &[SteadySpeed, Rate],
             Self::Liars => &[Ready, UnprovenHeight],
             Self::SimultaneousDials => &[Handover, Arrival, Departure, DepartureListed, StartsAndEnds, Repeats],
-            Self::LostPayments => &[Waiting, TrafficTotals, ReorgTotals, StageFigure, Curve, OwnPayments, PaidYou],
+            Self::LostPayments => &[Waiting, TrafficTotals, ReorgTotals, StageFigure, Curve, OwnPayments, PaidYou, RumorSent],
             Self::LossyLinks => &[SilentLink, DroppingLink],
             Self::Bans => &[BanAsCause, SplitOnce, Grouping, Headline],
             Self::CleanStop => &[OldValues, Agreement],
@@ -148,6 +149,15 @@ impl Situation {
     pub(super) fn bans(self, nodes: u32) -> Vec<(u32, u32)> {
         let banning = if self == Self::Bans { 0..2 } else { 0..0 };
         banning.flat_map(|node| (2..nodes).map(move |banned| (node, banned))).collect()
+    }
+
+    /// The node that spreads a rumor every [`RUMOR_INTERVAL`]. It is alone for a part of the time.
+    pub(super) const fn rumor_author(self, nodes: u32) -> Option<u32> {
+        match self {
+            Self::SecondNodeJoins => Some(0),
+            Self::LostPayments => Some(nodes - 1),
+            _ => None,
+        }
     }
 
     pub(super) fn is_old(self, node: u32) -> bool {

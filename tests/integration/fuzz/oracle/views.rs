@@ -2,6 +2,7 @@
 
 use super::operator::Operator;
 use rumormill_node::proto::{Event, NodeEvent, Time};
+use rumormill_node::small_map::SmallMap;
 use rumormill_scenario::Preset;
 use rumormill_scenario::state::diagnosis::Assessment;
 use rumormill_scenario::state::model::{LogLevel, Past, RunKind, Snapshot};
@@ -29,6 +30,8 @@ pub(super) struct View {
     pub snapshot: Arc<Snapshot>,
     pub assessment: Arc<Assessment>,
     pub past: Past,
+    /// The sender of each rumor, by the key of its relay.
+    pub rumor_senders: Arc<SmallMap<u64, String>>,
     /// What `status` says that the first node has sent.
     pub bytes_sent: u64,
     /// The node that it shows, unless it shows all.
@@ -182,6 +185,7 @@ fn view(viewer: Viewer, state: &mut RunState, only: Option<u32>, now: Time) -> V
         viewer,
         assessment: state.assessment(),
         past: run.pasts[0].clone(),
+        rumor_senders: run.rumor_senders,
         bytes_sent: state.bytes_sent(0),
         snapshot: run.snapshot,
         only,

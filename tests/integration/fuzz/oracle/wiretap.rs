@@ -4,6 +4,7 @@ use super::diary::Diary;
 use super::tally::Tally;
 use rumormill_node::chain::{BlockId, NodeId, Tip};
 use rumormill_node::proto::{Backlog, Command, ConnectionId, Event, Input, NodeBehavior, Output, Priority, State, Time};
+use rumormill_node::util::id_prefix;
 use rumormill_node::wire::{Capabilities, Message, encoded_len};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex};
@@ -20,8 +21,10 @@ pub(super) struct Tape {
     pub tips: Vec<(Time, Tip)>,
     /// When each new block arrived from a peer.
     pub blocks: Vec<Time>,
-    /// Each block and transaction, with the peers that delivered it.
-    pub deliveries: BTreeSet<([u8; 32], NodeId)>,
+    /// When each peer has delivered each block and transaction, which is known by the start of its id.
+    pub deliveries: BTreeMap<(u64, NodeId), Vec<Time>>,
+    /// The data of the published messages that have arrived.
+    pub published: BTreeSet<Vec<u8>>,
     pub diary: Diary,
     /// Its balance at the last of its tips.
     pub balance: u64,
@@ -217,9 +220,11 @@ impl Tape {
                     run.last_progress = now;
                 }
 
-                self.deliveries.extend(delivered_block(input).map(|id| (id.0, wire.peer)));
-                if let Message::Transactions { transactions } = &**message {
-                    self.deliveries.extend(transactions.iter().map(|transaction| (transaction.id().0, wire.peer)));
+                for id in delivered_ids(input) {
+                    self.deliveries.entry((id_prefix(&id), wire.peer)).or_default().push(now);
+                }
+                if let Message::Publish { data, .. } = &**message {
+                    self.published.insert(data.to_vec());
                 }
             }
             Input::Command(Command::SkewClock { millis }) => run.clock_skew_ms = *millis,
@@ -306,6 +311,16 @@ impl Wire {
 
 fn kind_name(message: &Message) -> &'static str {
     if matches!(message, Message::TipPong { .. }) { "pong" } else { message.kind().name() }
+}
+
+/// The blocks and transactions that an input brings.
+fn delivered_ids(input: &Input) -> Vec<[u8; 32]> {
+    if let Input::Received { message, .. } = input
+        && let Message::Transactions { transactions } = &**message
+    {
+        return transactions.iter().map(|transaction| transaction.id().0).collect();
+    }
+    delivered_block(input).iter().map(|id| id.0).collect()
 }
 
 /// The block whose body an input may complete.

@@ -2,7 +2,7 @@
 
 use super::super::truth::{Fact, last_common_height};
 use super::links::has_banned;
-use super::{Claim, Examination, SAMPLE, Subject};
+use super::{Claim, Examination, Subject};
 use rumormill_node::chain::Ledger;
 use rumormill_node::proto::Time;
 use rumormill_scenario::state::model::{Node, NodeState, ProblemKind};
@@ -108,27 +108,4 @@ pub(super) fn split(exam: &mut Examination<'_>) {
     // In the first seconds, the nodes are still connecting.
     let least = if exam.elapsed > super::NEWS { groups } else { 0 };
     exam.expect(Claim::Split, (least..=parts.len()).contains(&shown), || format!("{shown} parts are really {parts:?}"));
-}
-
-/// Each hop of a recent block or payment.
-pub(super) fn paths(exam: &mut Examination<'_>) {
-    let snapshot = &exam.view.snapshot;
-    let truth = exam.truth;
-    for relay in snapshot.relays.iter().filter(|relay| snapshot.clock.elapsed.saturating_sub(relay.at) <= 2 * SAMPLE) {
-        if !relay.note.is_empty() {
-            continue;
-        }
-        let Some(key) = relay.key else { continue };
-        let start = key.to_le_bytes();
-        let mut lowest = [0; 32];
-        lowest[..8].copy_from_slice(&start);
-
-        for hop in &relay.hops {
-            let Some(from) = hop.from else { continue };
-            let deliveries = truth.tape(hop.node).deliveries.range((lowest, Default::default())..);
-            let mut senders = deliveries.take_while(|(id, _)| id.starts_with(&start)).map(|(_, sender)| truth.index(sender));
-            let is_delivered = senders.any(|sender| sender == from);
-            exam.expect(Claim::Path, is_delivered, || format!("n{from} never sent {} to n{}", relay.id, hop.node));
-        }
-    }
 }

@@ -15,6 +15,7 @@ mod peer_details;
 mod peers;
 mod problems;
 mod rates;
+mod relays;
 mod sync;
 mod totals;
 
@@ -48,6 +49,10 @@ pub(super) enum Claim {
     Fork,
     Split,
     Path,
+    PathTime,
+    RumorWaits,
+    /// A rumor that went into a dead connection doesn't count as sent once that connection has ended.
+    RumorSent,
     Peers,
     PeerHeight,
     /// The same while the peer has recently moved to a lower height.
@@ -141,7 +146,7 @@ impl Claim {
         match self {
             Self::StageFigure | Self::Curve | Self::AskedFor => &[Viewer::Cluster],
             Self::Agreement => &[Viewer::Cluster, Viewer::Operator],
-            Self::Fork | Self::Split | Self::Path | Self::Conversation => &[Viewer::Cluster],
+            Self::Fork | Self::Split | Self::Path | Self::PathTime | Self::Conversation => &[Viewer::Cluster],
             Self::SilentLink | Self::BanAsCause | Self::LinkCell => &[Viewer::Cluster, Viewer::Operator],
             Self::DroppingLink => &[Viewer::Cluster, Viewer::Node, Viewer::Operator],
             Self::OldValues => &[Viewer::Cluster, Viewer::Watcher, Viewer::Operator],
@@ -152,7 +157,7 @@ impl Claim {
             Self::Header | Self::Condition => &[Viewer::Cluster, Viewer::Node, Viewer::Watcher, Viewer::Operator],
             Self::Restarts => &[Viewer::Watcher],
             Self::ListedBan | Self::Sanction => &[Viewer::Cluster, Viewer::Node],
-            Self::Downloaded | Self::LostRewards => &[Viewer::Node],
+            Self::Downloaded | Self::LostRewards | Self::RumorWaits | Self::RumorSent => &[Viewer::Node],
             Self::OwnPayments | Self::PaidYou => &[Viewer::Node, Viewer::Watcher],
             Self::FirstRate => &[Viewer::Watcher],
             Self::SteadySpeed | Self::NeverCaughtUp => &[Viewer::Cluster, Viewer::Node],
@@ -261,6 +266,9 @@ pub(super) fn check<'a>(view: &'a View, truth: &'a Truth<'a>, elapsed: Duration,
             coins::check(exam, subject);
             problems::faults_are_shown(exam, subject);
         }
+        if view.viewer == Viewer::Node {
+            relays::waiting_rumors(exam, index);
+        }
     }
 
     events::check(exam);
@@ -270,7 +278,7 @@ pub(super) fn check<'a>(view: &'a View, truth: &'a Truth<'a>, elapsed: Duration,
     if view.viewer == Viewer::Cluster {
         chain::fork(exam);
         chain::split(exam);
-        chain::paths(exam);
+        relays::paths(exam);
         payments::next_block(exam);
         figures::check(exam);
     }

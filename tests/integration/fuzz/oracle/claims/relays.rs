@@ -1,0 +1,61 @@
+//! Claims about the way that a block, a payment or a rumor has taken.
+
+use super::super::truth::Truth;
+use super::{Claim, Examination, SAMPLE};
+use rumormill_node::proto::Time;
+use rumormill_scenario::state::model::Hop;
+
+/// Each hop of a recent block or payment, and its time.
+pub(super) fn paths(exam: &mut Examination<'_>) {
+    let snapshot = &exam.view.snapshot;
+    let truth = exam.truth;
+
+    for relay in &snapshot.relays {
+        let age = snapshot.clock.elapsed.saturating_sub(relay.at);
+        if age > 2 * SAMPLE || !relay.note.is_empty() {
+            continue;
+        }
+        let Some(key) = relay.key else { continue };
+
+        for hop in &relay.hops {
+            let Some(from) = hop.from else { continue };
+            let times = delivery_times(truth, key, hop);
+            exam.expect(Claim::Path, !times.is_empty(), || format!("n{from} never sent {} to n{}", relay.id, hop.node));
+
+            let shown = truth.ago(age) + hop.after;
+            exam.expect(Claim::PathTime, times.contains(&shown), || {
+                format!("{} reached n{} at {times:?} instead of {shown:?}", relay.id, hop.node)
+            });
+        }
+    }
+}
+
+/// When the block or payment with this key really came over a hop.
+fn delivery_times<'a>(truth: &'a Truth<'_>, key: u64, hop: &Hop) -> &'a [Time] {
+    let Some(from) = hop.from else { return &[] };
+    let delivery = (key, truth.ids[from as usize]);
+    truth.tape(hop.node).deliveries.get(&delivery).map_or(&[], Vec::as_slice)
+}
+
+/// A node's own dashboard marks a rumor as waiting if it lists no receiver.
+pub(super) fn waiting_rumors(exam: &mut Examination<'_>, author: u32) {
+    let truth = exam.truth;
+    let view = exam.view;
+
+    for rumor in &view.snapshot.relays {
+        let is_rumor = rumor.key.is_some_and(|key| view.rumor_senders.contains_key(&key));
+        if !is_rumor || rumor.has_unknown_start {
+            continue;
+        }
+
+        let text = &rumor.note;
+        let has_arrived = (0..truth.scenario.nodes).any(|node| truth.tape(node).published.contains(text.as_bytes()));
+
+        if rumor.sent_to.is_empty() {
+            exam.expect(Claim::RumorWaits, !has_arrived, || format!("{text:?} is waiting, though a peer has it"));
+        } else if truth.peers(author).is_empty() {
+            // While the node has a connection, the rumor may be on its way.
+            exam.expect(Claim::RumorSent, has_arrived, || format!("{text:?} was sent, but nobody has it"));
+        }
+    }
+}
