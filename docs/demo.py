@@ -156,7 +156,7 @@ class Painter:
 
 
 def record_node(painter):
-    """The three nodes of "Getting started", and their first payments."""
+    """The three nodes of "Getting started", a practice peer, and their first payments."""
     def peer(port, name):
         command = [PROGRAM, "node", str(port), "127.0.0.1:8080", "--name", name, "--headless"]
         return subprocess.Popen(command, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
@@ -166,7 +166,9 @@ def record_node(painter):
         for port, name in [(8081, "bob"), (8082, "carol")]:
             terminal.run(4)
             peers.append(peer(port, name))
-        terminal.run(55)
+        terminal.run(30)
+        terminal.press("A")
+        terminal.run(25)
         terminal.press(":pay bob 12.50\r")
         terminal.wait_for("Pay 12.50 to bob")
         terminal.press("\r")
@@ -188,7 +190,7 @@ def record_node(painter):
 
 
 def record_rumor(painter: Painter) -> None:
-    """The two nodes of the README, side by side. Each has spread a rumor."""
+    """The two nodes of the README, side by side. They have a short conversation."""
     columns, rows = 80, 30
     terminals = [Terminal([PROGRAM, "node", "8080"], columns, rows)]
 
@@ -201,7 +203,8 @@ def record_rumor(painter: Painter) -> None:
         run(5)
         terminals.append(Terminal([PROGRAM, "node", "8081", "127.0.0.1:8080"], columns, rows))
         run(60)
-        for terminal, rumor in zip(terminals, ["is anyone out there?", "loud and clear"]):
+        rumors = ["is anyone out there?", "loud and clear", "shall we fork the chain?", "you go offline first"]
+        for terminal, rumor in zip(terminals * 2, rumors):
             terminal.press(f"M{rumor}\r\x1b")
             run(4)
 
