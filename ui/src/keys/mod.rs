@@ -299,7 +299,7 @@ pub(crate) fn view_names(views: &[ViewId]) -> String {
 #[derive(Clone, Debug)]
 pub struct KeyMap(Vec<KeyBinding>);
 
-/// Ctrl-C leaves a text field or a pop-up. It quits everywhere else, and in the line for rumors, which stays open for long.
+/// Ctrl-C leaves a text field or a pop-up, and quits everywhere else.
 pub(crate) const CONTROL_C: Key = Key { code: KeyCode::Char('c'), control: true };
 
 impl Default for KeyMap {
