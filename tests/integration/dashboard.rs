@@ -12,8 +12,8 @@ use rustix::process::{Pid, Signal, kill_process};
 use rustix::termios::{Action, tcflow};
 use std::time::{Duration, Instant};
 
-/// The start of a block among the relayed messages.
-const BLOCK: &str = " ■ block ";
+/// How a row of the relayed messages begins if it has a block, or a run of empty blocks.
+const BLOCK: &str = " ■ block";
 
 fn shows_a_block(screen: &str) -> bool {
     screen.contains(BLOCK)
