@@ -223,7 +223,7 @@ impl Relays {
         ctx.mark_cut(&(drawn.start - fixed..drawn.end - fixed), list.len() - fixed);
     }
 
-    /// What the list is narrowed to, for its frame.
+    /// The note in the frame: what the list is narrowed to, and how many rumors have no room.
     fn note(&self, ctx: &RenderContext<'_>, chat: &Chat<'_>) -> String {
         let through = if ctx.ui.is_single() { None } else { ctx.ui.shown_node() };
         ctx.join([

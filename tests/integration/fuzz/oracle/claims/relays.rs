@@ -3,7 +3,6 @@
 use super::super::truth::Truth;
 use super::{Claim, Examination, SAMPLE};
 use rumormill_node::proto::Time;
-use rumormill_scenario::state::model::Hop;
 
 /// Each hop of a recent block or payment, and its time.
 pub(super) fn paths(exam: &mut Examination<'_>) {
@@ -19,7 +18,7 @@ pub(super) fn paths(exam: &mut Examination<'_>) {
 
         for hop in &relay.hops {
             let Some(from) = hop.from else { continue };
-            let times = delivery_times(truth, key, hop);
+            let times = delivery_times(truth, key, from, hop.node);
             exam.expect(Claim::Path, !times.is_empty(), || format!("n{from} never sent {} to n{}", relay.id, hop.node));
 
             let shown = truth.ago(age) + hop.after;
@@ -30,11 +29,10 @@ pub(super) fn paths(exam: &mut Examination<'_>) {
     }
 }
 
-/// When the block or payment with this key really came over a hop.
-fn delivery_times<'a>(truth: &'a Truth<'_>, key: u64, hop: &Hop) -> &'a [Time] {
-    let Some(from) = hop.from else { return &[] };
+/// When the block or payment with this key really went from one node to another.
+fn delivery_times<'a>(truth: &'a Truth<'_>, key: u64, from: u32, to: u32) -> &'a [Time] {
     let delivery = (key, truth.ids[from as usize]);
-    truth.tape(hop.node).deliveries.get(&delivery).map_or(&[], Vec::as_slice)
+    truth.tape(to).deliveries.get(&delivery).map_or(&[], Vec::as_slice)
 }
 
 /// A node's own dashboard marks a rumor as waiting if it lists no receiver.
