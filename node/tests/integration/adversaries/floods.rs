@@ -3,7 +3,7 @@
 use super::client::{Session, closed, connect, connect_with, prefixed, unique};
 use super::fixture::Fixture;
 use super::noise::{Handshake, Identity};
-use rumormill_node::chain::{ChainSpec, Transaction, Transfer, TxId};
+use rumormill_node::chain::{ChainSpec, Hash256, Transaction, Transfer, TxId};
 use rumormill_node::net::limits::PENDING_INBOUND;
 use rumormill_node::proto::limits::{OUTBOX_BYTES, OUTBOX_MESSAGES, TRANSACTIONS_CHECKING, TRANSACTIONS_IN_FLIGHT};
 use rumormill_node::proto::{Config, DisconnectReason, DropReason, Event};
@@ -138,28 +138,35 @@ async fn wait_for_request(session: &mut Session, id: TxId) {
 
 #[tokio::test]
 async fn undelivered_transactions_are_requested_from_other_peers() {
-    let fixture = Fixture::new().await;
+    let fixture = Fixture::patient().await;
     let mut attacker = fixture.connect_peer(1).await;
     let mut other = fixture.connect_peer(2).await;
+
     for batch in 0..50 {
         attacker.send(&Message::Announce { ids: fake_ids(batch * 1_000, 1_000) }).await;
     }
     let in_flight = requested(&mut attacker).await;
     assert!(!in_flight.is_empty() && in_flight.len() <= TRANSACTIONS_IN_FLIGHT, "{} requests", in_flight.len());
+
     // What was not requested from the attacker is requested from the next peer that announces it.
     let ignored = fake_ids(49_000, 1)[0];
     assert!(!in_flight.contains(&ignored));
     other.send(&Message::Announce { ids: vec![ignored] }).await;
     wait_for_request(&mut other, ignored).await;
+    // A peer that leaves a request open is asked for nothing more.
+    other.send(&Message::NotFound { ids: vec![Hash256(ignored.0)] }).await;
+
     let real = payment(&fixture.lab.spec, 0);
     other.send(&Message::Announce { ids: vec![real.id()] }).await;
     wait_for_request(&mut other, real.id()).await;
     other.send(&Message::Transactions { transactions: vec![real] }).await;
     let accepted = |event: &Event| matches!(event, Event::TransactionAccepted { id, .. } if *id == real.id());
     fixture.events.wait_for("the transaction", accepted).await;
-    // What the attacker does not deliver is requested from the other after 2 s.
+
+    // What the attacker does not deliver in time is requested from the other.
     other.send(&Message::Announce { ids: vec![in_flight[0]] }).await;
     wait_for_request(&mut other, in_flight[0]).await;
+
     assert!(!fixture.is_banned(attacker.id()) && !fixture.is_banned(other.id()));
     attacker.ping().await;
     fixture.finish().await;
