@@ -153,7 +153,7 @@ async fn undelivered_transactions_are_requested_from_other_peers() {
     assert!(!in_flight.contains(&ignored));
     other.send(&Message::Announce { ids: vec![ignored] }).await;
     wait_for_request(&mut other, ignored).await;
-    // A peer that leaves a request open is asked for nothing more.
+    // Without an answer, this request could become overdue, which holds back the next ones.
     other.send(&Message::NotFound { ids: vec![Hash256(ignored.0)] }).await;
 
     let real = payment(&fixture.lab.spec, 0);
