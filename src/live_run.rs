@@ -160,9 +160,12 @@ impl LiveRun {
     }
 
     /// See [`RunState::bytes_sent`](rumormill_scenario::state::RunState::bytes_sent).
-    #[cfg(feature = "rpc")]
     pub(crate) fn bytes_sent(&self, node: u32) -> u64 {
         self.process().fold.state.bytes_sent(node)
+    }
+
+    pub(crate) fn bytes_received(&self, node: u32) -> u64 {
+        self.process().fold.state.bytes_received(node)
     }
 
     /// A sink for the nodes' events.

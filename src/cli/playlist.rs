@@ -8,12 +8,22 @@ use crate::shutdown::{Reason, Shutdown};
 use rumormill_node::proto::ProtocolFactories;
 use rumormill_scenario::preset::gallery::Choice;
 use rumormill_scenario::preset::lessons::Lesson;
+use rumormill_scenario::values::shell;
 use rumormill_ui::Switching;
 use std::process::ExitCode;
 
 /// Whether the program was started without arguments, by somebody who can see a dashboard.
 pub(super) fn starts_with_picker() -> bool {
     std::env::args_os().len() == 1 && display::has_terminal(false)
+}
+
+/// What a bare `rumormill` ends with if it can't show the picker.
+pub(super) fn without_terminal() -> String {
+    format!(
+        "Nothing was started, because the menu of demos, clusters and lessons needs a terminal.\n\
+         Next, run this in a terminal, or read a demo as text: {} cluster partition-heal --brief",
+        shell::program()
+    )
 }
 
 /// A bare `rumormill`, which has no run until the user picks one.

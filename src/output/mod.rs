@@ -9,6 +9,7 @@ pub(crate) mod file;
 pub(crate) mod guard;
 pub(crate) mod junit;
 pub(crate) mod mixup;
+pub(crate) mod node_table;
 pub(crate) mod progress;
 pub(crate) mod report;
 pub(crate) mod standard;

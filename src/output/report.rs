@@ -198,9 +198,22 @@ pub(crate) fn print(format: Option<Format>, report: &Report<'_>, length: Duratio
 }
 
 pub(crate) fn print_for_people(summary: &str, recording: Option<&Path>) {
-    write_stdout(&format!("\n{summary}\n"));
-    if let Some(path) = recording {
-        write_stdout(&format!("The recording is in {}.\n", path.display()));
+    write_stdout(&format!("\n{}\n", with_recording(summary, recording)));
+}
+
+/// Prints a summary below a log that nobody has asked for. Unless a terminal shows standard output, that belongs to scripts.
+pub(crate) fn print_after_log(summary: &str, recording: Option<&Path>) {
+    if io::stdout().is_terminal() {
+        print_for_people(summary, recording);
+    } else {
+        write_stderr(format_args!("\n{}", with_recording(summary, recording)));
+    }
+}
+
+fn with_recording(summary: &str, recording: Option<&Path>) -> String {
+    match recording {
+        Some(path) => format!("{summary}\nThe recording is in {}.", path.display()),
+        None => summary.to_owned(),
     }
 }
 

@@ -2,6 +2,7 @@
 
 use super::display::DisplayArguments;
 use crate::output::standard::Backpressure;
+use crate::shutdown::{Reason, Shutdown};
 use rumormill_scenario::state::Format;
 use rumormill_scenario::state::model::LogLevel;
 use rumormill_ui::Switching;
@@ -47,8 +48,13 @@ impl<'a> SessionPlan<'a> {
     }
 
     /// Whether the log is printed only because there is no terminal for a dashboard.
-    pub(super) const fn falls_back_to_log(&self) -> bool {
+    pub(crate) const fn falls_back_to_log(&self) -> bool {
         !self.has_dashboard() && !self.is_brief && !self.display.asks_for_lines()
+    }
+
+    /// Whether the log is followed by a summary for people. A reader that has closed the pipe, like `head`, wants no more.
+    pub(crate) fn ends_with_summary(&self, shutdown: &Shutdown) -> bool {
+        self.falls_back_to_log() && shutdown.reason() != Some(Reason::OutputClosed)
     }
 
     pub(super) fn prints_warnings(&self) -> bool {

@@ -6,7 +6,7 @@ use super::node_facts::{NodeFacts, OpenConnection};
 use crate::preset::Plan;
 use crate::values::NameTable;
 use rumormill_node::chain::{BlockId, NodeId};
-use rumormill_node::proto::{ConnectionId, SyncPhase};
+use rumormill_node::proto::{ConnectionId, Event, SyncPhase};
 use rumormill_node::small_map::SmallMap;
 use rumormill_node::small_set::SmallSet;
 use std::collections::{BTreeSet, HashMap};
@@ -76,6 +76,25 @@ impl Network {
     pub(super) fn on_ban(&mut self, peer: &NodeId, at: Duration) {
         if self.index(peer).is_some_and(|node| !self.is_honest(node)) {
             self.first_ban.get_or_insert(at);
+        }
+    }
+
+    /// Notes the penalties and bans that a node gives to the run's other nodes.
+    pub(super) fn on_sanction(&mut self, judge: u32, event: &Event) {
+        let (Event::Reputation { peer, .. } | Event::Banned { peer, .. } | Event::Unbanned { peer }) = event else { return };
+        let Some(peer) = self.index(peer) else { return };
+        let Some(judge) = self.nodes.get_mut(judge as usize) else { return };
+
+        match event {
+            Event::Reputation { value, .. } => {
+                judge.penalized.insert(peer, *value);
+            }
+            Event::Banned { .. } => {
+                judge.banned.insert(peer);
+            }
+            _ => {
+                judge.banned.remove(&peer);
+            }
         }
     }
 

@@ -19,6 +19,20 @@ pub(super) struct OpenConnection {
     traffic: PeerTraffic,
 }
 
+impl OpenConnection {
+    /// The peer's reputation at the latest reading, in hundredths.
+    pub(super) const fn reputation(&self) -> Option<i32> {
+        self.traffic.reputation
+    }
+}
+
+/// What a node has received and sent during the whole run, across restarts.
+#[derive(Clone, Copy, Debug, Default)]
+pub(super) struct ByteTotals {
+    pub(super) received: u64,
+    pub(super) sent: u64,
+}
+
 #[derive(Clone, Debug, Default)]
 pub(super) struct NodeFacts {
     pub(super) has_started: bool,
@@ -36,6 +50,11 @@ pub(super) struct NodeFacts {
     pub(super) payments: NodePayments,
     /// Among the messages of protocols, since its start.
     pub(super) protocol_duplicates: u64,
+    pub(super) bytes: ByteTotals,
+    /// The reputation that its latest penalty left each of the run's nodes with, in hundredths.
+    pub(super) penalized: SmallMap<u32, i32>,
+    /// The run's nodes that it has banned.
+    pub(super) banned: SmallSet<u32>,
     connections: SmallMap<ConnectionId, OpenConnection>,
     duplicates: u64,
     /// The latest counts, in the order of the node's reports.
@@ -50,6 +69,7 @@ impl NodeFacts {
             Event::Started { height, tip, mining, .. } => {
                 *self = Self {
                     payments: std::mem::take(&mut self.payments),
+                    bytes: self.bytes,
                     has_started: true,
                     is_running: true,
                     tip: *tip,
@@ -70,7 +90,7 @@ impl NodeFacts {
                 }
             }
             Event::Disconnected { connection, traffic: last, .. } => {
-                traffic = self.sent_since_last(&PeerTraffic { connection: connection.0, ..*last });
+                traffic = self.count_reading(&PeerTraffic { connection: connection.0, ..*last });
                 self.connections.remove(connection);
             }
             Event::TipChanged { id, height, .. } => {
@@ -83,7 +103,7 @@ impl NodeFacts {
             }
             Event::TrafficStats { peers, duplicates, messages, .. } => {
                 for peer in peers {
-                    traffic.add(self.sent_since_last(peer));
+                    traffic.add(self.count_reading(peer));
                 }
                 traffic.duplicates = duplicates.saturating_sub(std::mem::replace(&mut self.duplicates, *duplicates));
                 self.count_messages(messages, totals);
@@ -137,14 +157,16 @@ impl NodeFacts {
         }
     }
 
-    /// What was sent on a connection since its counters were last read.
-    fn sent_since_last(&mut self, counters: &PeerTraffic) -> Traffic {
+    /// Takes a reading of a connection's counters. Returns what was sent on it since the previous one.
+    fn count_reading(&mut self, counters: &PeerTraffic) -> Traffic {
         let Some(connection) = self.connections.get_mut(&ConnectionId(counters.connection)) else { return Traffic::default() };
         let previous = std::mem::replace(&mut connection.traffic, *counters);
-        Traffic {
-            messages: counters.messages_out.saturating_sub(previous.messages_out),
-            bytes: counters.bytes_out.saturating_sub(previous.bytes_out),
-            ..Traffic::default()
-        }
+
+        let received = counters.bytes_in.saturating_sub(previous.bytes_in);
+        let sent = counters.bytes_out.saturating_sub(previous.bytes_out);
+        self.bytes.received = self.bytes.received.saturating_add(received);
+        self.bytes.sent = self.bytes.sent.saturating_add(sent);
+
+        Traffic { messages: counters.messages_out.saturating_sub(previous.messages_out), bytes: sent, ..Traffic::default() }
     }
 }

@@ -290,6 +290,7 @@ impl RunFacts {
         if let Some(traversal) = &mut self.traversal {
             traversal.on_event(node, event);
         }
+        self.network.on_sanction(node, event);
 
         match event {
             Event::Started { id, .. } => {
@@ -368,9 +369,7 @@ impl RunFacts {
             }
             Event::TransactionAccepted { id, from: None } => {
                 self.series.on_created(id.0, None, at, node);
-                if is_honest {
-                    self.transactions.on_created(&id.0, at, node);
-                }
+                self.transactions.on_submitted(&id.0, at, node, is_honest);
             }
             Event::Published { id, from: None, .. } if is_honest => {
                 self.published.on_published(&id.0, at, node, self.network.audience())

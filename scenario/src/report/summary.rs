@@ -39,6 +39,17 @@ impl Report<'_> {
         lines.join("\n")
     }
 
+    /// What has gone wrong in a failed run, in the words of the [summary](Self::summary).
+    #[doc(hidden)]
+    pub fn failure(&self) -> String {
+        let mut lines = vec![self.verdict()];
+        lines.extend(listed(&self.outcome.lines, Verdict::Missed));
+        if self.outcome.count(Verdict::Missed) == 0 {
+            lines.push(self.final_state());
+        }
+        lines.join("\n")
+    }
+
     /// What happened, for somebody who has played with the run or watched it, and hasn't asked for a verdict.
     pub fn account(&self, length: Duration) -> String {
         let mut lines = vec![self.introduction(length, "")];
@@ -181,7 +192,15 @@ impl Report<'_> {
         } else {
             tips.describe(&self.plan.names)
         };
-        format!("{label}: {text}.")
+
+        // The nodes that the preset leaves out of the comparison would otherwise seem to be missing from the count.
+        let except = match (self.plan.adversaries.is_empty(), self.plan.starved.is_empty()) {
+            (true, true) => "",
+            (false, true) => ", not counting adversaries",
+            (true, false) => ", not counting nodes that are cut off",
+            (false, false) => ", not counting adversaries and nodes that are cut off",
+        };
+        format!("{label}{except}: {text}.")
     }
 
     fn verdict(&self) -> String {
@@ -288,7 +307,10 @@ fn payments(figures: &Figures) -> Vec<String> {
     let mut lines = Vec::new();
     if let Some((submitted @ 1.., on_chain)) = figures.transfers_submitted.zip(figures.transfers_on_chain) {
         let payments = plural(submitted, "payment was", "payments were");
-        lines.push(format!("{payments} submitted, and {} reached the main chain.", exact(on_chain)));
+        // Nodes only count the payments on their chain, where a successful double spend has left its own in place of the victim's.
+        let reversed = figures.double_spend.map_or(0, |totals| totals.successes);
+        let kept = on_chain.saturating_sub(reversed);
+        lines.push(format!("{payments} submitted, and {} ended up on the main chain.", exact(kept)));
     }
     if let Some([lowest, .., highest]) = figures.wait.as_ref().map(|wait| wait.by_fee.as_slice()) {
         for band in [lowest, highest] {
@@ -324,15 +346,17 @@ fn tally(lines: &[ExpectationLine], verdict: Verdict) -> String {
 
 /// A line for each expectation that wasn't met, the missed ones first.
 fn unmet(lines: &[ExpectationLine]) -> Vec<String> {
+    [Verdict::Missed, Verdict::Ungraded, Verdict::Pending].into_iter().flat_map(|verdict| listed(lines, verdict)).collect()
+}
+
+fn listed(lines: &[ExpectationLine], verdict: Verdict) -> Vec<String> {
     let mut texts = Vec::new();
-    for verdict in [Verdict::Missed, Verdict::Ungraded, Verdict::Pending] {
-        for line in lines.iter().filter(|line| line.verdict == verdict) {
-            let text = match verdict {
-                Verdict::Missed => format!("missed: {} ({})", line.text, line.measured),
-                _ => format_expectation(line),
-            };
-            texts.push(format!("  {}", sanitize(&text)));
-        }
+    for line in lines.iter().filter(|line| line.verdict == verdict) {
+        let text = match verdict {
+            Verdict::Missed => format!("missed: {} ({})", line.text, line.measured),
+            _ => format_expectation(line),
+        };
+        texts.push(format!("  {}", sanitize(&text)));
     }
     texts
 }

@@ -58,7 +58,7 @@ impl Report<'_> {
             let _ = writeln!(text, "{compared}");
         }
         let Traffic { messages, bytes, duplicates, deliveries } = self.facts.traffic;
-        let nodes = match self.plan.count {
+        let nodes = match self.facts.node_count() {
             1 => "one node".to_owned(),
             count => format!("{count} nodes"),
         };

@@ -3,11 +3,15 @@
 use super::ClusterSettings;
 use super::plan::ClusterPlan;
 use crate::error::CliError;
-use crate::output::report;
+use crate::output::{node_table, report, write_stderr};
+use crate::session::SessionPlan;
 use crate::shutdown::{Reason, Shutdown};
-use rumormill_scenario::RunResult;
+use rumormill_scenario::preset::Sequel;
 use rumormill_scenario::report::Report;
 use rumormill_scenario::state::model::Verdict;
+use rumormill_scenario::values::shell;
+use rumormill_scenario::{Preset, RunResult};
+use std::io::{self, IsTerminal};
 use std::process::ExitCode;
 use std::time::Duration;
 
@@ -38,12 +42,10 @@ pub(super) fn report(
     let report = Report { preset: &plan.preset, plan: &plan.scenario, outcome, facts };
 
     let has_failed = outcome.has_failed() || outcome.count(Verdict::Missed) > 0;
-    if plan.is_free_play && !has_failed {
-        report::print_for_people(&report.account(*length), plan.session.record);
-    } else if plan.session.is_brief {
-        report::print_for_people(&report.summary(*length), plan.session.record);
-    } else {
-        report::print(plan.session.format, &report, *length, plan.session.record);
+    let ending = Ending::choose(plan, has_failed, shutdown);
+    ending.print(&plan.session, &report, *length);
+    if has_failed && !ending.reaches_stderr(&plan.session) {
+        write_stderr(format_args!("{}", report.failure()));
     }
 
     // The warnings of a protocol may be the cause of a failure, far up in the log.
@@ -58,8 +60,76 @@ pub(super) fn report(
     }
     written?;
 
+    if shutdown.reason() != Some(Reason::OutputClosed)
+        && let Some(advice) = ending.advice(&plan.preset)
+    {
+        write_stderr(format_args!("\n{advice}"));
+    }
+
     let is_missing = settings.duration.is_some() && !outcome.has_verdict;
     Ok(exit_code(has_failed, is_missing, shutdown.reason().unwrap_or(Reason::TimeUp)))
+}
+
+/// What is printed at the end of a run.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Ending {
+    /// What happened, without a verdict, because the user has only played.
+    Account,
+    /// The table of nodes and the summary, below the story of `--brief`.
+    Brief,
+    /// The lines for scripts, and then the table and the summary for somebody who has expected a dashboard.
+    AfterLog,
+    /// Whatever suits the format that the user has chosen.
+    Usual,
+}
+
+impl Ending {
+    fn choose(plan: &ClusterPlan<'_>, has_failed: bool, shutdown: &Shutdown) -> Self {
+        if plan.is_free_play && !has_failed {
+            Self::Account
+        } else if plan.session.is_brief {
+            Self::Brief
+        } else if plan.session.ends_with_summary(shutdown) {
+            Self::AfterLog
+        } else {
+            Self::Usual
+        }
+    }
+
+    fn print(self, session: &SessionPlan<'_>, report: &Report<'_>, length: Duration) {
+        let with_table = || format!("{}\n{}", node_table::text(&report.facts.node_rows()), report.summary(length));
+        match self {
+            Self::Account => report::print_for_people(&report.account(length), session.record),
+            Self::Brief => report::print_for_people(&with_table(), session.record),
+            Self::AfterLog => {
+                if !report::is_for_people(session.format) {
+                    report::print(session.format, report, length, None);
+                }
+                report::print_after_log(&with_table(), session.record);
+            }
+            Self::Usual => report::print(session.format, report, length, session.record),
+        }
+    }
+
+    /// Whether the reader of standard error sees the summary, there or on the same terminal.
+    fn reaches_stderr(self, session: &SessionPlan<'_>) -> bool {
+        if report::is_for_people(session.format) { io::stderr().is_terminal() } else { self == Self::AfterLog }
+    }
+
+    /// What to try next.
+    fn advice(self, preset: &Preset) -> Option<String> {
+        const WATCH: &str = "Next, run this in a terminal without --brief, to watch it on the dashboard.";
+        match (self, Sequel::of_demo(&preset.name)) {
+            (Self::AfterLog, _) => Some(
+                "Next, run this in a terminal to watch it on the dashboard, or add --brief to read the main events.".to_owned(),
+            ),
+            (Self::Brief, Some(demo @ Sequel::Demo(_))) => {
+                Some(format!("{WATCH}\nOr read the next demo: {} --brief", demo.command()))
+            }
+            (Self::Brief, _) => Some(format!("{WATCH}\nOr pick another preset: {} preset list", shell::program())),
+            (Self::Account | Self::Usual, _) => None,
+        }
+    }
 }
 
 /// The exit code of a run. `is_missing`: the user requested a verdict, but ended the run before.

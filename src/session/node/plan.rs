@@ -105,7 +105,7 @@ impl<'a> StartPlan<'a> {
         let rpc = settings.rpc_address();
         // The journal in a data directory is a part of the state.
         let keeps_journal = !matches!(location, Location::Memory);
-        let has_state_readers = rpc.is_some() || settings.join.is_some() || keeps_journal;
+        let has_state_readers = rpc.is_some() || settings.join.is_some() || keeps_journal || session.falls_back_to_log();
 
         Self {
             name: settings.name.as_ref().map(|name| name.0.clone()),

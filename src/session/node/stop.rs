@@ -5,10 +5,11 @@ use super::plan::StartPlan;
 use super::start::RunningNode;
 use crate::output::report;
 use crate::rpc;
-use crate::session::stop_request;
-use crate::shutdown::Shutdown;
+use crate::session::{stop_request, summary};
+use crate::shutdown::{Reason, Shutdown};
 use rumormill_node::net::StopError;
 use rumormill_scenario::system_time;
+use rumormill_scenario::values::shell;
 
 /// Fails if the node could not store its last changes.
 pub(super) async fn stop(
@@ -17,6 +18,9 @@ pub(super) async fn stop(
     mut session: NodeSession,
     shutdown: &Shutdown,
 ) -> Result<(), StopError> {
+    // The node's peers are gone once it has stopped.
+    let summary = summary(plan, &running, &session, shutdown);
+
     // The files of the server are in the data directory, which another node can take once this one has stopped.
     if let Some(server) = &running.rpc {
         server.withdraw();
@@ -46,5 +50,27 @@ pub(super) async fn stop(
         let log_directory = session.log.as_ref().map(|log| log.directory.as_path());
         report::print_summary(&last, log_directory, plan.session.record);
     }
+    if let Some(summary) = summary {
+        report::print_after_log(&summary, plan.session.record);
+    }
     last_commit
+}
+
+/// How the run went and what to try next, for somebody who has got the log for lack of a terminal.
+fn summary(plan: &StartPlan<'_>, running: &RunningNode, session: &NodeSession, shutdown: &Shutdown) -> Option<String> {
+    if !plan.session.ends_with_summary(shutdown) {
+        return None;
+    }
+
+    let end = if shutdown.reason() == Some(Reason::Signal) { "it was stopped" } else { "it failed" };
+    let mut text = summary::of_node(session.shared.outputs.state.as_deref()?, end)?;
+    if let Some(log) = &session.log {
+        text.push_str(&format!("\nIts log is in {}.", log.directory.display()));
+    }
+
+    text.push_str("\n\nNext, run this in a terminal to watch the node on the dashboard.");
+    if running.rpc.is_some() && plan.listen.port() != 0 {
+        text.push_str(&format!("\nOr check on it while it runs: {} status {}", shell::program(), plan.listen.port()));
+    }
+    Some(text)
 }

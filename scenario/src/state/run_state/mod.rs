@@ -294,6 +294,12 @@ impl RunState {
     pub fn bytes_sent(&self, index: u32) -> u64 {
         self.fold.nodes.get(&index).map_or(0, |node| node.traffic.bytes_sent())
     }
+
+    /// The bytes that a node has received from its peers since it started, as of its last report.
+    #[doc(hidden)]
+    pub fn bytes_received(&self, index: u32) -> u64 {
+        self.fold.nodes.get(&index).map_or(0, |node| node.traffic.bytes_received())
+    }
 }
 
 fn setting(host: Host, fold: &Fold) -> Setting<'_> {

@@ -35,9 +35,11 @@ pub(crate) struct Traffic {
     seconds: u32,
     /// Seconds since the last sample of [`Peer::rate_history`] began.
     sampled_seconds: usize,
-    /// Bytes sent on connections that have ended. Only the node's own process asks for it.
-    #[serde(skip)]
+    /// Bytes sent and received on connections that have ended. The histories of earlier releases lack them.
+    #[serde(default)]
     sent_on_closed: u64,
+    #[serde(default)]
+    received_on_closed: u64,
 }
 
 /// The traffic of one connection.
@@ -74,6 +76,7 @@ impl Traffic {
                 if let Some(mut link) = self.links.remove(connection) {
                     link.count(at, traffic, totals);
                     increase(&mut self.sent_on_closed, link.total.bytes_out);
+                    increase(&mut self.received_on_closed, link.total.bytes_in);
                 }
             }
             Event::TrafficStats { peers, duplicates, messages, peer_bandwidth, .. } => {
@@ -107,6 +110,11 @@ impl Traffic {
     /// Since the node started.
     pub(crate) fn bytes_sent(&self) -> u64 {
         self.links.values().map(|link| link.total.bytes_out).fold(self.sent_on_closed, u64::saturating_add)
+    }
+
+    /// Since the node started.
+    pub(crate) fn bytes_received(&self) -> u64 {
+        self.links.values().map(|link| link.total.bytes_in).fold(self.received_on_closed, u64::saturating_add)
     }
 
     fn has_recent_reading(&self, now: RunTime) -> bool {
