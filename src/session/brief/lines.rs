@@ -1,0 +1,336 @@
+//! Turns the records of a run into the lines of `--brief`.
+//!
+//! The dashboard rewrites an event as more nodes take part in it, but a printed line is final. So this looks at the dashboard's list at
+//! intervals, and prints what has had time to settle. The intervals are in the run's own time, so a seed always gives the same lines.
+
+use super::repeats::Repeats;
+use rumormill_node::proto::Time;
+use rumormill_node::shared_sort::SharedSort;
+use rumormill_node::util::sanitize;
+use rumormill_scenario::Speed;
+use rumormill_scenario::preset::Scene;
+use rumormill_scenario::state::model::{LogLevel, RecentEvent, Snapshot};
+use rumormill_scenario::state::{Record, RunEvent, RunInfo, RunState};
+use rumormill_scenario::values::format::{bytes, minutes, plural};
+use std::ops::RangeInclusive;
+use std::sync::Arc;
+use std::time::Duration;
+
+const LOOK_INTERVAL: Duration = Duration::from_secs(1);
+/// Each look costs a snapshot. At full speed, the interval therefore grows to the time so far divided by this.
+const LONG_RUN_DIVISOR: u32 = 100;
+/// By this age, an event usually names all the nodes that take part in it.
+const SETTLING: Duration = Duration::from_secs(5);
+/// How far back the diagnosis may date a problem, or add a node to it.
+const HINDSIGHT: Duration = Duration::from_secs(120);
+/// The status follows a silence as long as the run was old when it began, within these limits. Somebody is waiting for each line.
+const SILENCE: RangeInclusive<Duration> = Duration::from_secs(10)..=Duration::from_secs(30);
+/// The limits of that silence at full speed, where an hour should take only a few lines.
+const SILENCE_AT_FULL_SPEED: RangeInclusive<Duration> = Duration::from_secs(60)..=Duration::MAX;
+
+/// In the order of lines with the same time: a note comments on its event.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Kind {
+    Event,
+    Note,
+    /// The dashboard's status, while there is nothing else to tell.
+    State,
+}
+
+impl Kind {
+    const fn label(self) -> &'static str {
+        match self {
+            Self::Event => "event",
+            Self::Note => "note",
+            Self::State => "state",
+        }
+    }
+}
+
+struct Line {
+    time: Time,
+    kind: Kind,
+    text: String,
+}
+
+pub(super) struct Brief {
+    state: RunState,
+    start: Time,
+    is_full_speed: bool,
+    next_look: Time,
+    /// Everything before this time has been told.
+    told_until: Time,
+    /// The events that have got a line, back to [`HINDSIGHT`].
+    told: Vec<Arc<RecentEvent>>,
+    /// The lines that haven't been told, because events may still come before them.
+    pending: Vec<Line>,
+    settled: Vec<String>,
+    repeats: Repeats,
+    /// When the status is due, unless another line comes first.
+    status_due: Time,
+}
+
+impl Brief {
+    pub(super) fn new(run: &RunInfo) -> Self {
+        let mut state = RunState::new(run);
+        state.log_level = LogLevel::Error;
+        let is_full_speed = Speed::new(run.speed_percent) == Speed::FULL;
+        Self {
+            state,
+            start: run.start,
+            is_full_speed,
+            next_look: run.start + LOOK_INTERVAL,
+            told_until: run.start,
+            told: Vec::new(),
+            pending: Vec::new(),
+            settled: Vec::new(),
+            repeats: Repeats::default(),
+            status_due: run.start + silence_after(Duration::ZERO, is_full_speed),
+        }
+    }
+
+    pub(super) fn add(&mut self, record: &Record) {
+        let time = record.at();
+        self.advance(time);
+        self.state.update(record);
+
+        let Record::Control { control, .. } = record else { return };
+        match control {
+            RunEvent::Scene(Scene { note: Some(note), .. }) => {
+                self.pending.push(Line { time, kind: Kind::Note, text: sanitize(note) })
+            }
+            RunEvent::Lost { count } => {
+                let text =
+                    format!("{} arrived too fast to be read, so events may be missing", plural(*count, "report", "reports"));
+                self.pending.push(Line { time, kind: Kind::Event, text });
+            }
+            _ => {}
+        }
+    }
+
+    /// Takes the looks that are due before `now`.
+    pub(super) fn advance(&mut self, now: Time) {
+        while self.next_look < now {
+            let elapsed = self.next_look.since(self.start);
+            self.look(self.next_look, self.start + elapsed.saturating_sub(SETTLING));
+
+            let interval = if self.is_full_speed { LOOK_INTERVAL.max(elapsed / LONG_RUN_DIVISOR) } else { LOOK_INTERVAL };
+            self.next_look = self.next_look + interval;
+        }
+    }
+
+    /// Nothing changes after the end, so everything has settled.
+    pub(super) fn finish(&mut self, end: Time) {
+        self.advance(end);
+        let last = self.look(end, Time(u64::MAX));
+
+        if self.repeats.has_left_out_events() {
+            let text = self.status(&last);
+            self.print(Line { time: end, kind: Kind::State, text });
+        }
+    }
+
+    pub(super) fn take_settled(&mut self) -> Vec<String> {
+        std::mem::take(&mut self.settled)
+    }
+
+    /// Tells what happened before `until`, as the dashboard lists it at `now`. Returns that snapshot.
+    fn look(&mut self, now: Time, until: Time) -> Arc<Snapshot> {
+        let snapshot = self.state.run_snapshot(now);
+        let oldest_first = snapshot.pasts.iter().flat_map(|past| past.events.iter().rev());
+        for event in oldest_first.map(|group| &group.event) {
+            // An event that keeps repeating never settles, so its beginning is told too.
+            let is_due = event.time < until || (self.told_until..until).contains(&event.since);
+            if is_due && self.is_news(event) {
+                self.pending.push(Line { time: event.time, kind: Kind::Event, text: event.text.clone() });
+                self.told.push(Arc::clone(event));
+            }
+        }
+        self.told_until = until;
+        self.told.retain(|event| until.since(event.time) <= HINDSIGHT + SETTLING);
+
+        self.pending.shared_sort_by_key(|line| (line.time, line.kind));
+        let count = self.pending.partition_point(|line| line.time < until);
+        let unsettled = self.pending.split_off(count);
+        for line in std::mem::replace(&mut self.pending, unsettled) {
+            if self.is_worth_printing(&line) {
+                self.print(line);
+            }
+        }
+
+        // The status waits like the other lines, so that all of them come in the order of their times.
+        if now >= self.status_due && self.pending.iter().all(|line| line.kind != Kind::State) {
+            self.pending.push(Line { time: now, kind: Kind::State, text: self.status(&snapshot) });
+        }
+        snapshot.snapshot
+    }
+
+    /// `all 8 nodes agree on block 4; 61 kB of traffic so far`
+    fn status(&self, snapshot: &Snapshot) -> String {
+        let assessment = self.state.assessment();
+        format!("{}; {} of traffic so far", sanitize(&assessment.status().text), bytes(snapshot.totals.bytes_in))
+    }
+
+    fn is_worth_printing(&mut self, line: &Line) -> bool {
+        match line.kind {
+            Kind::Event => self.repeats.admit_event(line.time, &line.text),
+            Kind::Note => self.repeats.admit_note(&line.text),
+            Kind::State => line.time >= self.status_due,
+        }
+    }
+
+    fn print(&mut self, Line { time, kind, mut text }: Line) {
+        if kind == Kind::State
+            && let count @ 1.. = self.repeats.take_left_out()
+        {
+            text.push_str(&format!("; {} like those above", plural(count, "more event", "more events")));
+        }
+
+        let age = time.since(self.start);
+        self.settled.push(format!("{:>5}  {:<5}  {text}", minutes(age), kind.label()));
+        self.status_due = self.status_due.max(time + silence_after(age, self.is_full_speed));
+    }
+
+    fn is_news(&self, event: &RecentEvent) -> bool {
+        if event.time >= self.told_until {
+            return !self.told.iter().any(|told| **told == *event);
+        }
+
+        // Only a problem is worth a line out of order.
+        let is_recent_problem = event.severity.is_some() && self.told_until.since(event.time) <= HINDSIGHT;
+        is_recent_problem && !self.told.iter().any(|told| covers(told, event))
+    }
+}
+
+/// How long a run of this age stays silent before it prints its status.
+fn silence_after(age: Duration, is_full_speed: bool) -> Duration {
+    let limits = if is_full_speed { SILENCE_AT_FULL_SPEED } else { SILENCE };
+    age.clamp(*limits.start(), *limits.end())
+}
+
+/// Whether an event is the same as one that was told, or what is left of that after some of its nodes have moved to a later row.
+fn covers(told: &RecentEvent, event: &RecentEvent) -> bool {
+    let is_same_moment = (told.time..told.time + SETTLING).contains(&event.time);
+    is_same_moment && told.severity == event.severity && told.nodes.is_superset(&event.nodes)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use rumormill_scenario::Preset;
+
+    const START: Time = Time(1_000_000);
+
+    fn second(number: u64) -> Time {
+        START + Duration::from_secs(number)
+    }
+
+    fn brief() -> Brief {
+        Brief::new(&RunInfo::new(&Preset::find("hello").unwrap(), 2, START, Speed::REAL))
+    }
+
+    fn action(at: Time, text: &str) -> Record {
+        let control = RunEvent::Log { level: LogLevel::Info, node: None, target: "events".to_owned(), text: text.to_owned() };
+        Record::Control { at, control }
+    }
+
+    fn note(at: Time, text: &str) -> Record {
+        Record::Control { at, control: RunEvent::Scene(Scene { note: Some(text.to_owned()), ..Scene::default() }) }
+    }
+
+    /// The settled lines of one kind.
+    fn take(brief: &mut Brief, kind: Kind) -> Vec<String> {
+        let mut lines = brief.take_settled();
+        lines.retain(|line| line[5..].trim_start().starts_with(kind.label()));
+        lines
+    }
+
+    fn times_of_status(mut brief: Brief, records: &[Record]) -> Vec<String> {
+        for record in records {
+            brief.add(record);
+        }
+        brief.finish(second(170));
+        take(&mut brief, Kind::State).iter().map(|line| line[..5].trim().to_owned()).collect()
+    }
+
+    #[test]
+    fn status_fills_each_silence_and_comes_more_rarely_at_full_speed() {
+        assert_eq!(times_of_status(brief(), &[]), ["0:10", "0:20", "0:40", "1:10", "1:40", "2:10", "2:40"]);
+
+        assert_eq!(times_of_status(brief(), &[action(second(9), "You killed n1")])[..2], ["0:19", "0:38"]);
+
+        let at_full_speed = Brief::new(&RunInfo::new(&Preset::find("hello").unwrap(), 2, START, Speed::FULL));
+        assert_eq!(times_of_status(at_full_speed, &[]), ["1:00", "2:00"]);
+    }
+
+    #[test]
+    fn note_is_told_once_but_one_with_other_figures_is_new() {
+        let mut brief = brief();
+        for (at, text) in [(1, "Round 1."), (2, "Round 2."), (3, "Round 1.")] {
+            brief.add(&note(second(at), text));
+        }
+        brief.finish(second(4));
+        assert_eq!(brief.take_settled(), [" 0:01  note   Round 1.", " 0:02  note   Round 2."]);
+    }
+
+    #[test]
+    fn events_that_were_left_out_are_counted_at_the_end() {
+        let mut brief = brief();
+        for number in 1..=5 {
+            brief.add(&action(second(number), &format!("You paid {number}.00")));
+        }
+        brief.finish(second(6));
+
+        let lines = brief.take_settled();
+        assert_eq!(lines.len(), 3, "{lines:?}");
+        assert!(lines[2].ends_with("; 3 more events like those above"), "{lines:?}");
+    }
+
+    #[test]
+    fn event_is_told_once_and_only_when_it_has_settled() {
+        let mut brief = brief();
+        brief.add(&action(second(10), "You killed n1"));
+        brief.advance(second(10) + SETTLING);
+        assert_eq!(take(&mut brief, Kind::Event), [""; 0]);
+
+        brief.advance(second(12) + SETTLING);
+        assert_eq!(take(&mut brief, Kind::Event), [" 0:10  event  You killed n1"]);
+
+        brief.finish(second(10) + 2 * HINDSIGHT);
+        assert_eq!(take(&mut brief, Kind::Event), [""; 0]);
+    }
+
+    #[test]
+    fn event_that_keeps_repeating_is_told_while_it_lasts_and_at_its_end() {
+        let mut brief = brief();
+        for number in 1..=60 {
+            brief.add(&action(second(number), "You restarted n1"));
+        }
+        assert_eq!(take(&mut brief, Kind::Event), [" 0:07  event  You restarted n1 (7 times in 6 s)"]);
+
+        brief.finish(second(60));
+        assert_eq!(take(&mut brief, Kind::Event), [" 1:00  event  You restarted n1 (60 times in 59 s)"]);
+    }
+
+    #[test]
+    fn backdated_event_is_told_unless_it_is_beyond_hindsight() {
+        let mut brief = brief();
+        brief.advance(second(21) + HINDSIGHT + SETTLING);
+        brief.add(&action(second(19), "too old"));
+        brief.add(&action(second(20), "found late"));
+
+        brief.finish(second(30) + HINDSIGHT);
+        assert_eq!(take(&mut brief, Kind::Event), [" 0:20  event  found late"]);
+    }
+
+    #[test]
+    fn lost_reports_are_admitted() {
+        let mut brief = brief();
+        brief.add(&Record::Control { at: second(1), control: RunEvent::Lost { count: 3 } });
+        brief.finish(second(1));
+        assert_eq!(
+            take(&mut brief, Kind::Event),
+            [" 0:01  event  3 reports arrived too fast to be read, so events may be missing"]
+        );
+    }
+}

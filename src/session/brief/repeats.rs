@@ -1,0 +1,86 @@
+//! Decides which notes and events `--brief` leaves out, because it has told them already.
+
+use rumormill_node::proto::Time;
+use rumormill_node::small_map::SmallMap;
+use rumormill_node::small_set::SmallSet;
+use std::time::Duration;
+
+/// How many events of one pattern are told. The second shows that it's no isolated case.
+const TOLD_EVENTS: u64 = 2;
+/// A pattern that hasn't occurred for this long is news again.
+const FORGOTTEN_AFTER: Duration = Duration::from_secs(5 * 60);
+
+#[derive(Default)]
+pub(super) struct Repeats {
+    notes: SmallSet<String>,
+    /// By their [`pattern`].
+    events: SmallMap<String, Occurrences>,
+    /// The events that were left out and haven't been counted in a line yet.
+    left_out: u64,
+}
+
+#[derive(Default)]
+struct Occurrences {
+    count: u64,
+    latest: Time,
+}
+
+impl Repeats {
+    /// Whether to print a note. Its author has chosen its figures, so only the very same text is a repeat.
+    pub(super) fn admit_note(&mut self, text: &str) -> bool {
+        self.notes.insert(text.to_owned())
+    }
+
+    /// Whether to print an event.
+    pub(super) fn admit_event(&mut self, time: Time, text: &str) -> bool {
+        self.events.retain(|_, occurrences| time.since(occurrences.latest) < FORGOTTEN_AFTER);
+
+        let occurrences = self.events.get_or_default(pattern(text));
+        occurrences.count += 1;
+        occurrences.latest = occurrences.latest.max(time);
+
+        let is_admitted = occurrences.count <= TOLD_EVENTS;
+        self.left_out += u64::from(!is_admitted);
+        is_admitted
+    }
+
+    pub(super) const fn has_left_out_events(&self) -> bool {
+        self.left_out > 0
+    }
+
+    pub(super) fn take_left_out(&mut self) -> u64 {
+        std::mem::take(&mut self.left_out)
+    }
+}
+
+/// What is left of a sentence without its figures, its plurals and its count of repeats. Names stay, so events of different nodes differ.
+fn pattern(text: &str) -> String {
+    let sentence = text.split_once(" (").map_or(text, |(sentence, _)| sentence);
+    let words = sentence.split(' ').filter(|word| !word.starts_with(|first: char| first.is_ascii_digit()));
+    words.map(|word| word.trim_end_matches('s')).collect::<Vec<_>>().join(" ")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn events_are_alike_unless_they_differ_in_more_than_figures() {
+        assert_eq!(pattern("n1 dropped 1 block in a reorg"), pattern("n1 dropped 12 blocks in a reorg (3 times in 9 s)"));
+        assert_ne!(pattern("The preset killed n1"), pattern("The preset killed n2"));
+    }
+
+    #[test]
+    fn event_is_news_again_only_after_a_long_absence() {
+        let mut repeats = Repeats::default();
+        let mut time = Time(0);
+        let mut admit_after = |pause: Duration| {
+            time = time + pause;
+            repeats.admit_event(time, "n1 is down")
+        };
+
+        let just_before = FORGOTTEN_AFTER - Duration::from_secs(1);
+        assert_eq!([just_before; 4].map(&mut admit_after), [true, true, false, false]);
+        assert!(admit_after(FORGOTTEN_AFTER));
+    }
+}
