@@ -28,10 +28,14 @@ impl Condition {
             Event::Statistics { unstored, .. } => self.unstored_blocks = *unstored,
             Event::TrafficStats { condition, .. } => {
                 self.is_first = condition.is_first;
-                self.failures =
-                    condition.failures.iter().map(|failure| (sanitize(&failure.part), sanitize(&failure.error))).collect();
-                // A failure first arrives as a warning, and shouldn't be shown twice.
-                self.warnings.retain(|(_, text)| self.failures.iter().all(|(_, error)| error != text));
+                let current = condition.failures.iter().map(|failure| (sanitize(&failure.part), sanitize(&failure.error)));
+                let earlier = std::mem::replace(&mut self.failures, current.collect());
+
+                // The beginning and the end of a failure also arrive as warnings, whose advice would outlast it. That still happens if
+                // a failure is over before the next reading.
+                for (_, error) in earlier.iter().chain(&self.failures) {
+                    self.warnings.retain(|(_, text)| !is_same_complaint(text, error));
+                }
             }
             _ => {}
         }
@@ -57,4 +61,12 @@ impl Condition {
         node.unstored_blocks = self.unstored_blocks;
         node.is_first = self.is_first;
     }
+}
+
+/// Whether one text quotes the other. Figures don't count, because a failure keeps them up to date while it lasts.
+fn is_same_complaint(warning: &str, error: &str) -> bool {
+    let without_figures = |text: &str| text.replace(|character: char| character.is_ascii_digit(), "");
+    let warning = without_figures(warning);
+    let error = without_figures(error);
+    !warning.is_empty() && !error.is_empty() && (warning.contains(&error) || error.contains(&warning))
 }
