@@ -85,7 +85,12 @@ fn plain_line(event: &NodeEvent, names: &Names, peer_name: &dyn Fn(ConnectionId)
 
     let text = describe(&event.event, names, peer_name);
     let prefix = if matches!(event.event, Event::Warning { .. }) { "warning: " } else { "" };
-    Some([&names.node(event.node), " ", prefix, &text].concat())
+    let name = match (&event.event, names.node(event.node)) {
+        // A node without a name goes by its port, which only its next event tells.
+        (Event::Started { id, .. }, name) if name == id.short() => "node".into(),
+        (_, name) => name,
+    };
+    Some([&name, " ", prefix, &text].concat())
 }
 
 /// Whether plain lines up to this level depend on an event.
