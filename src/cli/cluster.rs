@@ -10,7 +10,7 @@ use crate::lookup::description::PresetArguments;
 use crate::output::guard::Files;
 use crate::output::report::ReportArguments;
 use crate::program::{ProgramArguments, Protocols};
-use crate::rpc::PORT_OFFSET;
+use crate::rpc::{PORT_OFFSET, ServerlessCluster};
 use crate::session::cluster::{self, ClusterSettings};
 use crate::session::display::DisplayArguments;
 use crate::session::rpc::ClusterServer;
@@ -199,6 +199,9 @@ pub(super) fn run(arguments: &ClusterArguments, protocols: ProtocolFactories, sh
         }
         Mode::Seeds(seeds) => {
             signals::listen(shutdown.clone())?;
+            let cluster = ServerlessCluster { name: preset.name.clone(), process: std::process::id(), has_several_seeds: true };
+            let _listing = if preset.engine == EngineKind::Sockets { cluster.list() } else { None };
+
             let search = SeedSearch { seeds, jobs: arguments.jobs, stops_at_failure: arguments.fail_fast };
             study::seeds::run(&settings, &preset, search, shutdown)
         }

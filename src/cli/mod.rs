@@ -15,6 +15,8 @@ mod lesson;
 mod node;
 #[cfg(feature = "rpc")]
 mod node_list;
+#[cfg(feature = "rpc")]
+mod other_nodes;
 mod oversized;
 mod playlist;
 mod plot;
@@ -247,6 +249,11 @@ fn parse_or_exit() -> ArgMatches {
     }
 
     matches.unwrap_or_else(|error| {
+        if std::env::args_os().len() == 1 {
+            write_stderr(format_args!("{error}\n{}", playlist::without_terminal()));
+            std::process::exit(error.exit_code());
+        }
+
         if let Some(text) = oversized::abbreviated(&error.to_string()) {
             write_stderr(format_args!("{text}"));
             std::process::exit(error.exit_code());

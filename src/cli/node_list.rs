@@ -1,12 +1,11 @@
-//! What a bare `rumormill status` shows on a terminal if several nodes run: a row for each.
+//! What a bare `rumormill status` shows if several nodes answer: a row for each.
 
-use super::stopped;
-use crate::lookup::{self, Query};
+use super::other_nodes::OtherNodes;
+use super::status::health;
 use crate::output::{align, write_stdout};
 use crate::rpc::NodeStatus;
 use crate::rpc::client::Client;
 use rumormill_node::util::sanitize;
-use rumormill_scenario::system_time;
 use rumormill_scenario::values::{format, shell};
 use std::process::ExitCode;
 
@@ -23,9 +22,10 @@ pub(super) async fn print(nodes: &[String]) -> ExitCode {
     }
 
     let mut text = align(&rows, |column| matches!(TITLES[column], "height" | "peers"));
-    let crashed = lookup::find(&Query::Any).crashed(system_time());
-    if !crashed.is_empty() {
-        text.push_str(&format!("\n{}", stopped::table(&crashed)));
+    for (_, lines) in OtherNodes::beside_all(nodes).sections() {
+        if !lines.is_empty() {
+            text.push_str(&format!("\n{lines}"));
+        }
     }
     if let Some(first) = nodes.first() {
         text.push_str(&format!("\nFor details, name one: {} status {}\n", shell::program(), shell::quote(&sanitize(first))));
@@ -46,7 +46,7 @@ fn row(node: &str, status: Option<&NodeStatus>) -> Vec<String> {
             status.label.as_ref().unwrap_or(&status.name).clone(),
             format::exact(status.height),
             status.peers.to_string(),
-            status.health.to_lowercase(),
+            health(status),
         ],
         None => ["?", "?", "?", "no answer"].map(str::to_owned),
     };

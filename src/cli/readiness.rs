@@ -5,6 +5,7 @@
 //! is never at rest.
 
 use crate::error::CliError;
+use crate::lookup::unreachable;
 use crate::rpc::Readiness;
 use crate::rpc::client::{Client, ClientError};
 use rumormill_node::small_map::SmallMap;
@@ -32,7 +33,7 @@ pub(super) async fn wait(node: Option<&str>, token: Option<String>, limit: Durat
             match result {
                 // Waiting won't make the name any less ambiguous.
                 Ok(_) | Err(ClientError::SeveralNodes(_)) => return result,
-                Err(error) => reason = error.to_string(),
+                Err(error) => reason = unreachable::explain(&error).replace('\n', "; "),
             }
             sleep(POLL).await;
         }

@@ -1,6 +1,7 @@
 //! What the commands for a running node share: its address and token, and the runtime for a request.
 
 use crate::error::CliError;
+use crate::lookup::unreachable;
 use crate::rpc::client::{CallError, Client, ClientError};
 use crate::rpc::{read_line, token_variable};
 use crate::session::start_runtime;
@@ -32,11 +33,10 @@ impl TokenArguments {
 
 impl From<ClientError> for CliError {
     fn from(error: ClientError) -> Self {
+        let text = unreachable::explain(&error);
         match error {
-            ClientError::SeveralNodes(_) | ClientError::NotANode { .. } | ClientError::NotAMember { .. } => {
-                Self::Usage(error.to_string())
-            }
-            _ => Self::Runtime(error.to_string()),
+            ClientError::SeveralNodes(_) | ClientError::NotANode { .. } | ClientError::NotAMember { .. } => Self::Usage(text),
+            _ => Self::Runtime(text),
         }
     }
 }

@@ -1,12 +1,12 @@
 //! `rumormill status`: a running node on one screen, and a health check.
 
+use super::other_nodes::OtherNodes;
 use super::remote::TokenArguments;
 use super::{node_list, readiness, stopped, wait_time};
 use crate::config::values;
 use crate::error::CliError;
-use crate::lookup::roster::Stopped;
 use crate::lookup::{self, Query};
-use crate::output::{align, time_zone, write_stdout};
+use crate::output::{align, time_zone, write_stderr, write_stdout};
 use crate::rpc::client::{Client, ClientError};
 use crate::rpc::{MissingPeer, NodeStatus, Overview, PeerInfo, SyncStatus};
 use crate::session::start_runtime;
@@ -15,8 +15,8 @@ use rumormill_node::proto::Time;
 use rumormill_node::util::sanitize;
 use rumormill_scenario::state::model::EndedBy;
 use rumormill_scenario::system_time;
-use rumormill_scenario::values::format;
-use serde_json::Value;
+use rumormill_scenario::values::{format, shell};
+use serde_json::{Value, json};
 use std::fmt::Write;
 use std::io::{self, IsTerminal};
 use std::process::ExitCode;
@@ -25,7 +25,7 @@ use std::time::Duration;
 #[derive(Debug, clap::Args)]
 #[command(after_help = EXAMPLES)]
 pub(super) struct StatusArguments {
-    /// Node to use: a local port, HOST:PORT, a data directory or a name [default: the only one that's running, or a list on a terminal]
+    /// Node to use: a local port, HOST:PORT, a data directory or a name [default: the only one that's running, or else a list]
     #[arg(value_name = "NODE", group = "which")]
     node: Option<String>,
     /// The time, in `status NODE --wait TIME`
@@ -64,7 +64,7 @@ The exit code is 0 if the node and the network around it are healthy, and otherw
 
 /// The number of events that are listed.
 const EVENTS: usize = 10;
-/// A report of this many rows may scroll its first line away, so a terminal gets that again at the end.
+/// A report of this many rows may scroll its first line away.
 const SMALL_SCREEN: usize = 22;
 
 impl StatusArguments {
@@ -96,41 +96,75 @@ pub(super) fn run(arguments: &StatusArguments) -> Result<ExitCode, CliError> {
             Some(limit) => readiness::wait(node, token, limit).await?,
             None => match Client::connect(node, token).await {
                 Ok(client) => client,
-                Err(ClientError::SeveralNodes(nodes)) if node.is_none() && !arguments.json && io::stdout().is_terminal() => {
-                    return Ok(node_list::print(&nodes).await);
-                }
+                Err(ClientError::SeveralNodes(nodes)) if node.is_none() && !arguments.json => return list(nodes).await,
                 Err(error) => return stopped::explain(error, node, arguments.json),
             },
         };
         let (status, json) = client.node_status_with_json().await?;
-        // The nodes on this machine say nothing about one elsewhere.
-        let is_own = lookup::is_own(&client.endpoint);
-        let crashed = if is_own { lookup::find(&Query::Any).crashed(system_time()) } else { Vec::new() };
+        let others = match node {
+            None => OtherNodes::beside_all(&[client.endpoint.name()]),
+            Some(_) if lookup::is_own(&client.endpoint) => OtherNodes::beside_named(),
+            // The nodes on this machine say nothing about one elsewhere.
+            Some(_) => OtherNodes::default(),
+        };
 
-        write_stdout(&if arguments.json {
-            json_report(json, &client, &crashed).await
+        if arguments.json {
+            write_stdout(&json_report(json, &client, &others).await);
         } else {
-            report(&status, &client, &crashed).await
-        });
+            print_report(&report(&status, &client, &others).await, &status, node);
+        }
         Ok(if status.healthy || wait.is_some() { ExitCode::SUCCESS } else { ExitCode::FAILURE })
     })
 }
 
-/// The result of `node_status`, followed by that of `net_peers`, the user's nodes that are down, and the node's use of resources.
-async fn json_report(mut status: Value, client: &Client, crashed: &[Stopped]) -> String {
+/// Lists several nodes. Without a terminal it also fails, because a script that expects one node's report mustn't take the list for that.
+async fn list(nodes: Vec<String>) -> Result<ExitCode, CliError> {
+    let exit_code = node_list::print(&nodes).await;
+    if io::stdout().is_terminal() {
+        return Ok(exit_code);
+    }
+    stopped::explain(ClientError::SeveralNodes(nodes), None, false)
+}
+
+/// A long report ends with its first line again, which may have scrolled away.
+fn print_report(report: &str, status: &NodeStatus, node: Option<&str>) {
+    write_stdout(report);
+    if report.lines().count() < SMALL_SCREEN {
+        return;
+    }
+
+    if io::stdout().is_terminal() {
+        write_stdout(&format!("\n{}\n", verdict(status)));
+    } else if !io::stderr().is_terminal() {
+        // Somebody may be reading both streams in a log. At a terminal, a user who filters the report wants no more.
+        let words: Vec<&str> = ["watch"].into_iter().chain(node).collect();
+        write_stderr(format_args!(
+            "\nStatus of {}\nNext, follow it live: {} {}",
+            verdict(status),
+            shell::program(),
+            shell::join(&words)
+        ));
+    }
+}
+
+/// The result of `node_status`, followed by that of `net_peers`, the user's other nodes, and the node's use of resources.
+async fn json_report(mut status: Value, client: &Client, others: &OtherNodes) -> String {
     if let Some(fields) = status.as_object_mut() {
         fields.insert("connections".to_owned(), client.net_peers_json().await.unwrap_or_default());
-        fields.insert("down_nodes".to_owned(), crashed.iter().map(stopped::to_json).collect());
+        fields.insert("down_nodes".to_owned(), others.crashed.iter().map(stopped::to_json).collect());
 
         let overview = client.node_overview().await.ok();
         fields.insert("bytes_sent".to_owned(), overview.as_ref().and_then(|overview| overview.bytes_sent).into());
         fields.insert("disk_bytes".to_owned(), overview.and_then(|overview| overview.disk_bytes).into());
+
+        let running = others.running.iter().map(|other| json!({ "name": other.name, "text": other.to_string() }));
+        fields.insert("other_nodes".to_owned(), running.collect());
     }
     format!("{status:#}\n")
 }
 
 /// Nodes of earlier versions have no overview.
-async fn report(status: &NodeStatus, client: &Client, crashed: &[Stopped]) -> String {
+async fn report(status: &NodeStatus, client: &Client, others: &OtherNodes) -> String {
     let overview = client.node_overview().await.ok();
     let peers = client.net_peers().await.unwrap_or_default();
     let mut text = describe(status, overview.as_ref(), &client.endpoint.address);
@@ -152,10 +186,8 @@ async fn report(status: &NodeStatus, client: &Client, crashed: &[Stopped]) -> St
         section("last events", align(&events, |column| column == 0));
     }
     section("problems", status.problems.iter().map(|problem| sanitize(problem) + "\n").collect());
-    section("your other nodes that are down", stopped::table(crashed));
-
-    if io::stdout().is_terminal() && text.lines().count() >= SMALL_SCREEN {
-        text.push_str(&format!("\n{}\n", verdict(status)));
+    for (title, lines) in others.sections() {
+        section(title, lines);
     }
     text
 }
@@ -226,7 +258,16 @@ fn sync_line(sync: &SyncStatus) -> String {
 /// `alice · healthy`
 fn verdict(status: &NodeStatus) -> String {
     let name = status.label.as_ref().unwrap_or(&status.name);
-    sanitize(&format!("{name} · {}", status.health.to_lowercase()))
+    sanitize(&format!("{name} · {}", health(status)))
+}
+
+/// The health that scripts get, as a phrase: `healthy, syncing` in place of `HEALTHY 1 syncing`.
+pub(super) fn health(status: &NodeStatus) -> String {
+    match status.health.strip_prefix("HEALTHY ") {
+        Some(_) if status.state == "syncing" => "healthy, syncing".to_owned(),
+        Some(details) => format!("healthy, {details}"),
+        None => status.health.to_lowercase(),
+    }
 }
 
 /// `rpc` is the address of the server that answered.

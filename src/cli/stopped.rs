@@ -1,9 +1,10 @@
 //! What `rumormill status` says about nodes and clusters that don't run, or are frozen.
 
+use super::other_nodes::OtherNodes;
 use crate::error::CliError;
 use crate::lookup::journal::{self, Ending};
 use crate::lookup::roster::Stopped;
-use crate::lookup::{self, Description, Query};
+use crate::lookup::{self, Description, Query, unreachable};
 use crate::output::{align, time_zone, write_stdout};
 use crate::rpc::client::ClientError;
 use crate::session::log;
@@ -11,19 +12,15 @@ use rumormill_node::proto::Time;
 use rumormill_node::store::identity;
 use rumormill_node::store::limits::KEY_FILE;
 use rumormill_node::util::sanitize;
-use rumormill_scenario::state::Happening;
 use rumormill_scenario::values::format;
 use rumormill_scenario::values::shell;
 use rumormill_scenario::{SavedNetwork, system_time};
 use serde_json::{Value, json};
 use std::path::Path;
 use std::process::ExitCode;
-use std::time::Duration;
 
 /// The number of log lines that are listed.
 const LOG_LINES: usize = 10;
-/// A running node leaves a sign of life every second.
-const FROZEN: Duration = Duration::from_secs(2);
 
 /// Reports on a node that couldn't be reached, if it has ended and is one of the user's or is named by its directory. Otherwise returns the error.
 pub(super) fn explain(error: ClientError, node: Option<&str>, is_json: bool) -> Result<ExitCode, CliError> {
@@ -36,12 +33,13 @@ pub(super) fn explain(error: ClientError, node: Option<&str>, is_json: bool) -> 
     }
 
     if let ClientError::Unreachable { node, is_refused: false, .. } = &error
-        && let Some(silence) = silence(node)
+        && let Some(silence) = lookup::find(&Query::node(node)).on_roster().as_ref().and_then(unreachable::silence)
     {
-        return Err(CliError::Runtime(format!("{error}. {silence}")));
+        return Err(CliError::Runtime(format!("{error}. Its process exists, but has given no sign of life {silence}")));
     }
 
-    let mut crashed = lookup::find(&Query::Any).crashed(system_time());
+    let answered = if let ClientError::SeveralNodes(names) = &error { names.as_slice() } else { &[] };
+    let OtherNodes { mut crashed, running } = OtherNodes::beside_all(answered);
     let stopped = match (&error, node) {
         (ClientError::Unreachable { is_refused: true, .. } | ClientError::NotANode { .. }, Some(node)) => find(node),
         (ClientError::NoNode, _) if crashed.len() == 1 => crashed.pop(),
@@ -50,6 +48,9 @@ pub(super) fn explain(error: ClientError, node: Option<&str>, is_json: bool) -> 
 
     if let Some(stopped) = stopped {
         write_stdout(&if is_json { format!("{:#}\n", to_json(&stopped)) } else { describe(&stopped) });
+        if node.is_none() && !running.is_empty() {
+            return Err(error.into());
+        }
         return Ok(ExitCode::FAILURE);
     }
     if let (ClientError::Unreachable { is_refused: true, .. } | ClientError::NotANode { .. }, Some(node)) = (&error, node)
@@ -59,27 +60,23 @@ pub(super) fn explain(error: ClientError, node: Option<&str>, is_json: bool) -> 
         write_stdout(&report);
         return Ok(ExitCode::FAILURE);
     }
-    if node.is_some() || crashed.is_empty() {
+    if node.is_some() {
         return Err(error.into());
     }
 
-    let list: Vec<String> = crashed.iter().map(|node| format!("{} {}", node.entry.label(), ending(node))).collect();
-    let text = sanitize(&format!("{error}. Down: {}", list.join("; ")));
-    Err(if matches!(error, ClientError::SeveralNodes(_)) { CliError::Usage(text) } else { CliError::Runtime(text) })
-}
-
-/// Since when one of the user's nodes has been frozen. `None` if it runs, and only its server doesn't answer.
-fn silence(node: &str) -> Option<String> {
-    let entry = lookup::find(&Query::node(node)).on_roster()?.entry?;
-    let last = entry.journal().pop()?;
-    let now = system_time();
-    let age = now.since(last.at);
-    if !matches!(last.what, Happening::Silent { .. }) || age < FROZEN {
-        return None;
+    let mut text = unreachable::explain(&error);
+    if !crashed.is_empty() {
+        let list: Vec<String> = crashed.iter().map(|node| format!("{} {}", node.entry.label(), ending(node))).collect();
+        text.push_str(&sanitize(&format!(". Down: {}", list.join("; "))));
+    }
+    if answered.is_empty() {
+        return Err(CliError::Runtime(text));
     }
 
-    let time = time_zone::LOCAL.date_and_time(last.at, now);
-    Some(format!("Its process exists, but has given no sign of life since {time}, {} ago", format::duration(age)))
+    for other in running {
+        text.push_str(&format!("\n{other}"));
+    }
+    Err(CliError::Usage(text))
 }
 
 /// What its directory tells about a node that isn't on the user's roster, such as a service. Only the roster has a name and an address.

@@ -10,9 +10,9 @@
 //! | A name | A node of one of the user's clusters; the user's single node with that name or id |
 
 use super::query::Address;
-use super::{Query, find, members, owner, prefer_requested};
+use super::{InvitationFile, Query, find, members, owner, prefer_requested};
 use crate::rpc::client::{CallError, Client, ClientError, ConnectError, greet};
-use crate::rpc::{AddressFile, Endpoint, PORT_OFFSET, ports_of};
+use crate::rpc::{AddressFile, Endpoint, PORT_OFFSET, ServerlessCluster, ports_of};
 use std::net::SocketAddr;
 use std::path::Path;
 use tokio::task::JoinHandle;
@@ -37,6 +37,9 @@ impl Client {
         }
 
         let connected = match query {
+            Query::Address(address) if servers.is_empty() && is_in_serverless_cluster(address) => Err(ConnectError::Other(
+                "it's part of a cluster that is running without an RPC server. Start that cluster with --rpc".to_owned(),
+            )),
             Query::Address(address) if servers.is_empty() => guess(address, token).await,
             Query::Address(url) if url.is_url => open_url(url, servers, token).await,
             Query::Address(_) => first_to_answer(servers, token).await,
@@ -66,6 +69,13 @@ pub(crate) fn check_name(node: &str) -> Result<(), ClientError> {
         return Ok(());
     }
     exactly_one(node, find(&query).servers()).map(drop)
+}
+
+fn is_in_serverless_cluster(node: Address<'_>) -> bool {
+    let serverless = ServerlessCluster::all();
+    let invitations = serverless.iter().flat_map(|cluster| InvitationFile::of_process(cluster.process));
+    let mut ports = invitations.flat_map(|invitation| invitation.ports);
+    ports.any(|port| port == node.port) && node.is_on_this_machine()
 }
 
 fn exactly_one(node: &str, mut servers: Vec<AddressFile>) -> Result<AddressFile, ClientError> {

@@ -51,7 +51,9 @@ fn explain(error: ConnectError, directory: &Path) -> ConnectError {
 
     ConnectError::Absent(match error {
         ConnectError::Refused if is_running => {
-            "the cluster is starting or stopping, or its disk is full, or it was started with --no-rpc or --readonly".to_owned()
+            "the cluster is starting or stopping, or its disk is full, or it was started with --no-rpc or --readonly. In that case, \
+             start it again with --rpc"
+                .to_owned()
         }
         ConnectError::Token { .. } => return error,
         _ if is_running => return error,

@@ -6,6 +6,7 @@
 //! | What | Where | Tells | Lasts |
 //! |---|---|---|---|
 //! | [`AddressFile`] | The data directory, and `rumormill/runs` | Where an RPC server listens | While the server runs |
+//! | [`ServerlessCluster`](crate::rpc::ServerlessCluster) | `rumormill/runs` | That a cluster on sockets has no server | While the cluster runs |
 //! | [`roster`] | `rumormill/nodes` | Which node last ran in a directory, whose [`journal`] says how it ended | A day longer |
 //! | [`InvitationFile`] | The temporary directory | The chain and the ports of a cluster on sockets | While the cluster runs |
 //! | [`Description`] | A cluster's data directory | The same, and its nodes and links | For good |
@@ -27,6 +28,8 @@ mod owner;
 mod peer;
 mod query;
 pub(crate) mod roster;
+#[cfg(feature = "rpc")]
+pub(crate) mod unreachable;
 
 pub(crate) use cluster_path::{ClusterPath, node_directories, resume_command};
 #[cfg(feature = "rpc")]

@@ -143,7 +143,7 @@ impl RpcDirectory {
     pub(super) fn publish(&mut self, server: SocketAddr, node: Option<SocketAddr>) -> io::Result<String> {
         let (token, mut result) = (self.choose_token()?, Ok(()));
         if self.listed.is_none() {
-            match create_listed(server) {
+            match create_listed(server.port()) {
                 Ok((path, lock)) => (self.listed, self.lock) = (Some(path), Some(lock)),
                 Err(error) if is_disk_full(&error) => result = Err(error),
                 // A server also works if the list cannot be written, as in a container with a read-only file system.
@@ -211,8 +211,8 @@ pub fn reachable(mut address: SocketAddr) -> SocketAddr {
     address
 }
 
-/// Creates the directory of a server among those that run, and removes those of killed processes.
-fn create_listed(server: SocketAddr) -> io::Result<(PathBuf, File)> {
+/// Creates the directory of the server on this port among those that run, and removes those of killed processes.
+pub(super) fn create_listed(port: u16) -> io::Result<(PathBuf, File)> {
     let parent = list().map_err(io::Error::other)?;
     directory::create_private(&parent)?;
     // Otherwise another server that starts now could take this one for dead before its lock is set, and remove its directory.
@@ -227,7 +227,7 @@ fn create_listed(server: SocketAddr) -> io::Result<(PathBuf, File)> {
     // In containers with a common home directory, several servers can have the same process id and port.
     let mut number = 0;
     let path = loop {
-        let path = parent.join(format!("{}-{}-{number}", std::process::id(), server.port()));
+        let path = parent.join(format!("{}-{port}-{number}", std::process::id()));
         if !path.exists() {
             break path;
         }
@@ -374,7 +374,7 @@ impl AddressFile {
 }
 
 /// The directories of the running servers.
-fn running() -> Vec<PathBuf> {
+pub(super) fn running() -> Vec<PathBuf> {
     let directories = list().ok().and_then(|path| std::fs::read_dir(path).ok());
     let mut paths: Vec<_> = directories.into_iter().flatten().flatten().map(|entry| entry.path()).collect();
     paths.retain(|path| !is_dead(path));

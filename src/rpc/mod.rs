@@ -21,6 +21,7 @@ mod methods;
 pub(crate) mod node_name;
 #[cfg(feature = "rpc")]
 mod server;
+mod serverless;
 #[cfg(not(feature = "rpc"))]
 mod without_server;
 
@@ -51,6 +52,7 @@ pub(crate) use methods::{
 };
 #[cfg(feature = "rpc")]
 pub use server::{Access, Caller, RpcServer, answer, request_move};
+pub(crate) use serverless::{Listing, ServerlessCluster};
 #[cfg(not(feature = "rpc"))]
 pub use without_server::{RpcServer, is_server, request_move};
 

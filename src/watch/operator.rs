@@ -1,19 +1,22 @@
 //! The session of an operator, who watches running nodes.
 
 use super::dashboard::{RemoteNodes, Watch, pass_on};
-use super::remote::own_nodes;
+use super::remote::{SEARCH, own_nodes};
 use crate::error::CliError;
+use crate::lookup::unreachable::Unreachable;
 use crate::output::{report, write_stderr};
-use crate::session::{RunClock, Session, SessionPlan, signals};
+use crate::session::{RunClock, Session, SessionPlan, signals, summary};
 use crate::shutdown::Shutdown;
+use crate::timer;
 use rumormill_scenario::class::Aggregator;
-use rumormill_scenario::state::model::{Host, RunKind};
+use rumormill_scenario::state::model::{Host, HostReport, RunKind};
 use rumormill_scenario::state::{RunInfo, tee};
 use rumormill_scenario::system_time;
 use std::pin::pin;
 use std::process::ExitCode;
 use std::sync::Arc;
 use tokio::sync::mpsc;
+use tokio::time::Instant;
 
 /// Follows the given nodes, or else all of the user's nodes on this machine, until the shutdown.
 pub(crate) async fn run(watch: &Watch<'_>, shutdown: Shutdown) -> Result<ExitCode, CliError> {
@@ -28,6 +31,7 @@ pub(crate) async fn run(watch: &Watch<'_>, shutdown: Shutdown) -> Result<ExitCod
         ..RunInfo::default()
     };
     let plan = SessionPlan::new(watch.display, watch.record);
+    let plan = SessionPlan { has_state_readers: plan.falls_back_to_log(), ..plan };
     let mut session = Session::open(&plan, info, RunClock::default(), |_| {})?;
     let outputs = Arc::clone(&session.outputs);
     let events = tee(outputs.sinks());
@@ -35,7 +39,7 @@ pub(crate) async fn run(watch: &Watch<'_>, shutdown: Shutdown) -> Result<ExitCod
 
     let finds_nodes = watch.nodes.is_empty();
     let names = if finds_nodes { own_nodes() } else { watch.nodes.to_vec() };
-    if names.is_empty() && !plan.has_dashboard() {
+    if names.is_empty() && !plan.has_dashboard() && Unreachable::serverless_clusters().is_empty() {
         write_stderr(format_args!("no node of yours runs on this machine yet: start one with `rumormill node`"));
     }
     let host = Host::watch(finds_nodes || names.len() > 1);
@@ -50,16 +54,42 @@ pub(crate) async fn run(watch: &Watch<'_>, shutdown: Shutdown) -> Result<ExitCod
     }
 
     let mut shut_down = pin!(shutdown.wait());
+    let mut search = timer::every(SEARCH, Instant::now());
+    let mut unreachable = Vec::new();
     let reason = loop {
         tokio::select! {
             biased;
             reason = &mut shut_down => break reason,
             Some(command) = commands.recv() => remote.send(command, Arc::clone(&session.outputs)),
+            _ = search.tick(), if finds_nodes => report_unreachable(&mut unreachable, &plan, &session),
         }
     };
 
+    let summary =
+        if plan.ends_with_summary(&shutdown) { session.outputs.state.as_deref().and_then(summary::of_watch) } else { None };
     if let Some(last) = session.close(system_time()) {
         report::print_summary(&last, None, watch.record);
     }
+    if let Some(summary) = summary {
+        let advice = "Next, run this in a terminal to watch the nodes on the dashboard.";
+        report::print_after_log(&format!("{summary}\n\n{advice}"), watch.record);
+    }
     Ok(reason.exit_code())
+}
+
+/// Tells the user about the clusters that have no server to watch. `known` has the sentences of the previous call.
+fn report_unreachable(known: &mut Vec<String>, plan: &SessionPlan<'_>, session: &Session) {
+    let sentences: Vec<String> = Unreachable::serverless_clusters().iter().map(Unreachable::to_string).collect();
+    if sentences == *known {
+        return;
+    }
+
+    session.outputs.report(HostReport::Unreachable(sentences.clone()));
+    for sentence in sentences.iter().filter(|sentence| !known.contains(sentence)) {
+        match &session.outputs.state {
+            Some(run) if plan.has_dashboard() => run.warn("watch", sentence.clone()),
+            _ => write_stderr(format_args!("warning: {sentence}")),
+        }
+    }
+    *known = sentences;
 }

@@ -29,7 +29,7 @@ const END_OF_STATE: (Duration, Duration) = (Duration::from_millis(200), Duration
 /// A crash is dated at the node's last sign of life, which can be this much earlier.
 const LAST_BEAT: Duration = Duration::from_secs(3);
 /// Interval at which the list of the user's nodes is read.
-const SEARCH: Duration = Duration::from_secs(1);
+pub(super) const SEARCH: Duration = Duration::from_secs(1);
 
 /// The user's nodes on this machine by port: those that run, and those that have crashed lately. If none runs, the user's clusters too.
 pub(super) fn own_nodes() -> Vec<String> {

@@ -8,7 +8,7 @@ use super::site::Site;
 use super::verdict::EndedRun;
 use crate::error::CliError;
 use crate::output::write_stderr;
-use crate::rpc::{self, RpcServer};
+use crate::rpc::{self, Listing, RpcServer, ServerlessCluster};
 use crate::session::invitation::Invitation;
 use crate::session::rpc::start_for_cluster;
 use crate::session::{Session, stop_request};
@@ -27,6 +27,8 @@ pub(super) struct RunningCluster {
     session: Session,
     invitation: Option<Invitation>,
     rpc: Option<RpcServer>,
+    /// Takes the place of the server's entry on the user's list, if nodes on sockets have no server.
+    _listing: Option<Listing>,
     /// From the dashboard and the RPC server.
     commands: Receiver<CommandRequest>,
 }
@@ -43,6 +45,12 @@ impl RunningCluster {
         let (sender, commands) = channel();
         let rpc = start_rpc(settings, plan, site, backend.as_ref(), &session, sender.clone())?;
         stop_request::listen_beside(rpc.as_ref(), shutdown.clone())?;
+
+        let mut listing = None;
+        if rpc.is_none() && !plan.is_simulation() {
+            let name = plan.preset.name.clone();
+            listing = ServerlessCluster { name, process: std::process::id(), has_several_seeds: false }.list();
+        }
 
         if let Some(text) = site.directory.as_ref().and_then(|directory| directory.unintended_start()) {
             warn(&session, text);
@@ -66,7 +74,7 @@ impl RunningCluster {
         let on_command = move |command: HostCommand| drop(sender.send(command.into()));
         session.show(&plan.session, host, on_command, shutdown.clone())?;
 
-        Ok(Self { backend, session, invitation, rpc, commands })
+        Ok(Self { backend, session, invitation, rpc, _listing: listing, commands })
     }
 
     /// Has the runner start the nodes, play the scenario and take commands, until the end or the shutdown.

@@ -2,7 +2,7 @@
 
 use super::{faults, latest_action, problems};
 use crate::canvas::layout::{self, Size};
-use crate::canvas::line_writer::width;
+use crate::canvas::line_writer::{width, wrap};
 use crate::input::popup::PopUp;
 use crate::keys::{Action, InputMode, KeyBinding, main_actions};
 use crate::state::input_line::InputLine;
@@ -230,12 +230,25 @@ pub(crate) fn starting(ctx: &mut RenderContext<'_>, area: Rect) {
     if writer.room() > 12 {
         writer.end_at(8).put("q", theme.title).put(" quit", theme.label);
     }
+    if !is_searching {
+        return;
+    }
+
+    let unreachable = &ctx.ui.host_status.unreachable;
+    if !unreachable.is_empty() {
+        let columns = usize::from(area.width).saturating_sub(2);
+        for (row, line) in unreachable.iter().flat_map(|sentence| wrap(sentence, columns)).enumerate() {
+            ctx.line(layout::row(area, row + 2)).skip(1).put(line, theme.warn);
+        }
+        return;
+    }
+
     let advice = [
         ("None of your nodes runs on this machine. They appear here when they start.", String::new()),
         ("Start one in another terminal:  ", format!("{} node 8080", shell::program())),
         ("Or name one on another machine: ", format!("{} watch HOST:PORT --token-file FILE", shell::program())),
     ];
-    for (row, (text, typed)) in advice.into_iter().enumerate().filter(|_| is_searching) {
+    for (row, (text, typed)) in advice.into_iter().enumerate() {
         ctx.line(layout::row(area, row + 2)).skip(1).put(text, theme.text).put(&typed, theme.accent.bold());
     }
 }

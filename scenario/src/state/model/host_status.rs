@@ -17,6 +17,7 @@ pub enum HostReport {
     Identity(Host),
     Directions(Directions),
     HiddenExpectations(usize),
+    Unreachable(Vec<String>),
 }
 
 #[doc(hidden)]
@@ -31,6 +32,8 @@ pub struct HostStatus {
     /// `None` if there is nothing to undo, or the host has only faults.
     pub next_undo: Option<Undoable>,
     pub directions: Directions,
+    /// A sentence about each of the user's clusters that `watch` can't reach.
+    pub unreachable: Vec<String>,
     /// How many of the first expectations the dashboard leaves out. Those of a protocol come after them.
     pub(crate) hidden_expectations: usize,
 }
@@ -47,6 +50,7 @@ impl HostStatus {
             HostReport::Identity(host) => self.identity = Some(host),
             HostReport::Directions(directions) => self.directions = directions,
             HostReport::HiddenExpectations(count) => self.hidden_expectations = count,
+            HostReport::Unreachable(sentences) => self.unreachable = sentences,
         }
     }
 

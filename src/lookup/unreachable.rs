@@ -1,0 +1,88 @@
+//! The user's nodes and clusters that are running, but that commands can't reach. Without them, a command would claim that nothing runs.
+
+use super::{Local, Query, find};
+use crate::output::time_zone;
+use crate::rpc::ServerlessCluster;
+use crate::rpc::client::ClientError;
+use rumormill_node::util::sanitize;
+use rumormill_scenario::state::Happening;
+use rumormill_scenario::system_time;
+use rumormill_scenario::values::format;
+use std::fmt;
+use std::time::Duration;
+
+/// A running node leaves a sign of life every second.
+const FROZEN: Duration = Duration::from_secs(2);
+
+pub(crate) struct Unreachable {
+    /// `carol (8082)`
+    pub name: String,
+    /// Continues the sentence that begins with the name, and says what helps, if anything does.
+    pub reason: String,
+}
+
+impl fmt::Display for Unreachable {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(formatter, "{} {}", self.name, self.reason)
+    }
+}
+
+impl Unreachable {
+    /// `None` unless the node's journal shows that its process stands still.
+    pub(crate) fn if_frozen(node: &Local) -> Option<Self> {
+        let entry = node.entry.as_ref()?;
+        Some(Self { name: sanitize(&entry.label()), reason: format!("is frozen: no sign of life {}", silence(node)?) })
+    }
+
+    /// For a node or a cluster whose server hasn't answered.
+    pub(crate) fn silent(local: &Local) -> Self {
+        Self::if_frozen(local).unwrap_or_else(|| Self {
+            name: sanitize(&local.name().unwrap_or_default()),
+            reason: "is running, but doesn't answer. It may be frozen".to_owned(),
+        })
+    }
+
+    pub(crate) fn serverless_clusters() -> Vec<Self> {
+        ServerlessCluster::all().iter().map(Self::serverless).collect()
+    }
+
+    fn serverless(cluster: &ServerlessCluster) -> Self {
+        let options = if cluster.has_several_seeds { "with --rpc and without --seeds" } else { "with --rpc" };
+        Self {
+            name: sanitize(&format!("your cluster {} (process {})", cluster.name, cluster.process)),
+            reason: format!(
+                "is running without an RPC server, so commands can't reach it. Stop it with Ctrl-C or SIGTERM, and start it {options}"
+            ),
+        }
+    }
+}
+
+/// How long a node has been frozen: `since 14:32:07, 3m 02s ago`. `None` if it runs, and only its server doesn't answer.
+pub(crate) fn silence(node: &Local) -> Option<String> {
+    let last = node.entry.as_ref()?.journal().pop()?;
+    let now = system_time();
+    let age = now.since(last.at);
+    if !matches!(last.what, Happening::Silent { .. }) || age < FROZEN {
+        return None;
+    }
+
+    Some(format!("since {}, {} ago", time_zone::LOCAL.date_and_time(last.at, now), format::duration(age)))
+}
+
+/// The text of an error, corrected for whatever is running out of reach.
+pub(crate) fn explain(error: &ClientError) -> String {
+    let mut sentences = Vec::new();
+    match error {
+        ClientError::NoNode => {
+            let found = find(&Query::Any);
+            let listed = found.all().iter().filter(|local| local.is_listed);
+            sentences.extend(listed.map(|local| Unreachable::silent(local).to_string()));
+        }
+        // The name may be that of one of a cluster's nodes.
+        ClientError::NotANode { .. } => sentences.push(error.to_string()),
+        _ => return error.to_string(),
+    }
+
+    sentences.extend(Unreachable::serverless_clusters().iter().map(Unreachable::to_string));
+    if sentences.is_empty() { error.to_string() } else { sentences.join("\n") }
+}

@@ -1,0 +1,56 @@
+//! Puts a cluster without a server on the list of those that run, so that commands can say why they can't reach it.
+//!
+//! Its directory there has no address file, so earlier releases ignore it.
+
+use super::files::create_listed;
+use rumormill_node::store::directory::replace_file;
+use serde::{Deserialize, Serialize};
+use std::fs::File;
+use std::path::PathBuf;
+
+const DESCRIPTION_FILE: &str = "serverless-cluster";
+
+/// A cluster on sockets that runs without an RPC server.
+#[derive(Serialize, Deserialize)]
+pub(crate) struct ServerlessCluster {
+    /// The name of its preset.
+    pub name: String,
+    pub process: u32,
+    /// It runs with `--seeds`, which rules out a server.
+    pub has_several_seeds: bool,
+}
+
+/// Keeps a cluster on the list until it's dropped.
+pub(crate) struct Listing {
+    folder: PathBuf,
+    lock: Option<File>,
+}
+
+impl ServerlessCluster {
+    /// `None` if the list can't be written, as on a read-only file system. The cluster runs all the same.
+    pub(crate) fn list(&self) -> Option<Listing> {
+        let (folder, lock) = create_listed(0).ok()?;
+        let listing = Listing { folder, lock: Some(lock) };
+        replace_file(&listing.folder.join(DESCRIPTION_FILE), &serde_json::to_vec(self).ok()?).ok()?;
+        Some(listing)
+    }
+
+    /// Those of this user that are running.
+    #[cfg(feature = "rpc")]
+    pub(crate) fn all() -> Vec<Self> {
+        let read = |folder: &PathBuf| {
+            let json = super::read_line(&folder.join(DESCRIPTION_FILE)).ok()?;
+            serde_json::from_slice(json.as_bytes()).ok()
+        };
+        super::files::running().iter().filter_map(read).collect()
+    }
+}
+
+impl Drop for Listing {
+    fn drop(&mut self) {
+        // Windows removes no open files.
+        self.lock = None;
+        // The next process that starts removes whatever remains.
+        let _ = std::fs::remove_dir_all(&self.folder);
+    }
+}
