@@ -143,7 +143,9 @@ impl Context {
         match (self.failures.get(&part), error) {
             (known, Some(error)) if known != Some(&error) => self.fail(part, error),
             (Some(known), None) => {
-                let text = format!("resolved: {known}");
+                // Any further sentences are advice, which no longer applies.
+                let complaint = known.split_once(". ").map_or(known.as_str(), |(first, _)| first);
+                let text = format!("resolved: {complaint}");
                 self.recover(&part, text);
             }
             _ => {}

@@ -561,11 +561,11 @@ async fn failures_are_visible_until_they_are_over() {
         server.node.command(Command::Report { part: part.into(), error: error.map(str::to_owned) });
     };
     report(Failure::STORE, Some("blocks not stored: 74; the disk is full"));
-    report(Failure::MINING, Some("entry 7 is damaged"));
+    report(Failure::MINING, Some("entry 7 is damaged. Make a new plot"));
     assert_eq!(readiness(&server, 503).await, "alice: blocks not stored: 74; the disk is full\n");
     let status: NodeStatus = client.call("node_status", json!({})).await.unwrap();
     assert!(!status.healthy, "{status:?}");
-    assert!(status.problems.contains(&"alice: entry 7 is damaged".to_owned()), "{:?}", status.problems);
+    assert!(status.problems.contains(&"alice: entry 7 is damaged. Make a new plot".to_owned()), "{:?}", status.problems);
     let metrics = async || server.http("GET", "/metrics", &[], "").await.1;
     let text = metrics().await;
     for line in [
@@ -587,6 +587,7 @@ async fn failures_are_visible_until_they_are_over() {
     }
     let status: NodeStatus = client.call("node_status", json!({})).await.unwrap();
     assert!(status.healthy && status.problems.iter().any(|problem| problem.contains("resolved: entry 7")), "{status:?}");
+    assert!(!status.problems.concat().contains("Make a new plot"), "{status:?}");
     server.stop().await;
 }
 

@@ -31,10 +31,10 @@ impl Condition {
                 let current = condition.failures.iter().map(|failure| (sanitize(&failure.part), sanitize(&failure.error)));
                 let earlier = std::mem::replace(&mut self.failures, current.collect());
 
-                // The beginning and the end of a failure also arrive as warnings, whose advice would outlast it. That still happens if
-                // a failure is over before the next reading.
+                // A failure first arrives as a warning, which shouldn't be shown twice, and whose advice mustn't outlast it. That
+                // still happens if a failure is over before the next reading.
                 for (_, error) in earlier.iter().chain(&self.failures) {
-                    self.warnings.retain(|(_, text)| !is_same_complaint(text, error));
+                    self.warnings.retain(|(_, text)| !is_part_of(text, error));
                 }
             }
             _ => {}
@@ -63,10 +63,44 @@ impl Condition {
     }
 }
 
-/// Whether one text quotes the other. Figures don't count, because a failure keeps them up to date while it lasts.
-fn is_same_complaint(warning: &str, error: &str) -> bool {
+/// Whether a failure's error contains a warning. Figures don't count, because a failure keeps them up to date while it lasts.
+fn is_part_of(warning: &str, error: &str) -> bool {
     let without_figures = |text: &str| text.replace(|character: char| character.is_ascii_digit(), "");
-    let warning = without_figures(warning);
-    let error = without_figures(error);
-    !warning.is_empty() && !error.is_empty() && (warning.contains(&error) || error.contains(&warning))
+    without_figures(error).contains(&without_figures(warning))
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::testing::run::Run;
+    use rumormill_node::proto::{self, Event, Failure};
+
+    fn reading(errors: &[&str]) -> Event {
+        let failures = errors.iter().map(|error| Failure { part: Failure::STORE.into(), error: (*error).to_owned() }).collect();
+        Event::TrafficStats {
+            peers: Vec::new(),
+            duplicates: 0,
+            mempool: 0,
+            mempool_bytes: 0,
+            messages: Vec::new(),
+            peer_bandwidth: None,
+            next_block: None,
+            condition: proto::Condition { failures, ..proto::Condition::default() },
+        }
+    }
+
+    #[test]
+    fn advice_ends_with_its_failure_but_other_warnings_stay() {
+        let warning = |text: &str| Event::Warning { text: text.to_owned() };
+        let mut run = Run::new(1);
+        run.event(1_000, 0, warning("blocks not stored: 1; free some space"));
+        run.event(1_100, 0, warning("the clock differs"));
+        run.event(2_000, 0, reading(&["blocks not stored: 12; free some space"]));
+        run.event(2_500, 0, warning("blocks not stored: 13; free some space"));
+        run.event(2_600, 0, warning("the store works again"));
+        run.event(3_000, 0, reading(&[]));
+
+        let snapshot = run.snapshot(3_000);
+        let warnings: Vec<&str> = snapshot.nodes[0].warnings.iter().map(|(_, text)| text.as_str()).collect();
+        assert_eq!(warnings, ["the clock differs", "the store works again"]);
+    }
 }
