@@ -43,7 +43,8 @@ pub struct AwaitedBlock {
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct FinishedCatchUp {
-    /// The node's height before and after it.
+    /// The height above which blocks were downloaded, and the node's height afterwards. The first is below the node's earlier height if
+    /// the download has replaced some of its blocks.
     pub heights: (u64, u64),
     /// The blocks that peers have sent.
     pub blocks: u64,
@@ -77,6 +78,7 @@ impl Senders {
     }
 
     pub(crate) fn add(&mut self, height: u64, name: &str) {
+        self.extend_down_to(height);
         let Some(offset) = height.checked_sub(self.first) else { return };
         let Some(number) = self.number_of(name) else { return };
         while self.cell(offset) >= CELLS {
@@ -98,6 +100,17 @@ impl Senders {
         let cell = usize::try_from(self.cell(height.checked_sub(self.first)?)).ok()?;
         let position = usize::from(*self.cells.get(cell)?).checked_sub(1)?;
         self.names.get(position).map(String::as_str)
+    }
+
+    /// Makes room for a block that replaces one of the node's own. The senders of a fork deeper than the cells stay unknown.
+    fn extend_down_to(&mut self, height: u64) {
+        let gap = self.first.saturating_sub(height);
+        if self.cells.is_empty() {
+            self.first -= gap;
+        } else if self.shift == 0 && gap <= CELLS.saturating_sub(self.cells.len() as u64) {
+            self.first -= gap;
+            self.cells.splice(..0, std::iter::repeat_n(0, gap as usize));
+        }
     }
 
     fn cell(&self, offset: u64) -> u64 {
@@ -131,6 +144,15 @@ mod tests {
         senders.add(u64::MAX, "dave");
         assert_eq!(senders.of(u64::MAX), Some("dave"));
         assert!(senders.cells.len() as u64 <= CELLS);
+    }
+
+    #[test]
+    fn blocks_below_the_start_have_senders_while_there_are_cells() {
+        let mut senders = Senders::above(5_000);
+        senders.add(4_000, "alice");
+        senders.add(4_001 - CELLS, "bob");
+        senders.add(4_000 - CELLS, "carol");
+        assert_eq!([4_000, 4_001 - CELLS, 4_000 - CELLS].map(|height| senders.of(height)), [Some("alice"), Some("bob"), None]);
     }
 
     #[test]

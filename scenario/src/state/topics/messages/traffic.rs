@@ -35,11 +35,9 @@ pub(crate) struct Traffic {
     seconds: u32,
     /// Seconds since the last sample of [`Peer::rate_history`] began.
     sampled_seconds: usize,
-    /// Bytes sent and received on connections that have ended. The histories of earlier releases lack them.
-    #[serde(default)]
-    sent_on_closed: u64,
-    #[serde(default)]
-    received_on_closed: u64,
+    /// Bytes sent and received on connections that have ended. `None` until one has, and in the histories of earlier releases.
+    sent_on_closed: Option<u64>,
+    received_on_closed: Option<u64>,
 }
 
 /// The traffic of one connection.
@@ -75,8 +73,8 @@ impl Traffic {
             Event::Disconnected { connection, traffic, .. } => {
                 if let Some(mut link) = self.links.remove(connection) {
                     link.count(at, traffic, totals);
-                    increase(&mut self.sent_on_closed, link.total.bytes_out);
-                    increase(&mut self.received_on_closed, link.total.bytes_in);
+                    increase(self.sent_on_closed.get_or_insert_default(), link.total.bytes_out);
+                    increase(self.received_on_closed.get_or_insert_default(), link.total.bytes_in);
                 }
             }
             Event::TrafficStats { peers, duplicates, messages, peer_bandwidth, .. } => {
@@ -109,12 +107,12 @@ impl Traffic {
 
     /// Since the node started.
     pub(crate) fn bytes_sent(&self) -> u64 {
-        self.links.values().map(|link| link.total.bytes_out).fold(self.sent_on_closed, u64::saturating_add)
+        self.links.values().map(|link| link.total.bytes_out).fold(self.sent_on_closed.unwrap_or(0), u64::saturating_add)
     }
 
     /// Since the node started.
     pub(crate) fn bytes_received(&self) -> u64 {
-        self.links.values().map(|link| link.total.bytes_in).fold(self.received_on_closed, u64::saturating_add)
+        self.links.values().map(|link| link.total.bytes_in).fold(self.received_on_closed.unwrap_or(0), u64::saturating_add)
     }
 
     fn has_recent_reading(&self, now: RunTime) -> bool {

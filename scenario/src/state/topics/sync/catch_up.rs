@@ -31,6 +31,8 @@ struct Sources {
     headers_from: Vec<String>,
     headers_took: Option<Duration>,
     senders: Arc<Senders>,
+    /// The height of the lowest block that has arrived.
+    lowest: Option<u64>,
     /// The latest request for each height whose block hasn't arrived.
     requests: BTreeMap<u64, (ConnectionId, RunTime)>,
 }
@@ -63,8 +65,14 @@ impl CatchUp {
     pub(super) fn count_received(&mut self, at: RunTime, height: u64, from: &str) {
         increase(&mut self.received, 1);
         self.sources.requests.remove(&height);
+        self.sources.lowest = Some(self.sources.lowest.map_or(height, |lowest| lowest.min(height)));
         Arc::make_mut(&mut self.sources.senders).add(height, from);
         self.advance(at);
+    }
+
+    /// The height above which blocks have arrived. It's below the `start` of a node whose own branch has lost.
+    pub(super) fn base(&self, start: u64) -> u64 {
+        self.sources.lowest.map_or(start, |lowest| start.min(lowest.saturating_sub(1)))
     }
 
     pub(super) fn senders(&self) -> Arc<Senders> {
@@ -112,5 +120,29 @@ impl CatchUp {
 
     pub(super) const fn last_progress(&self) -> RunTime {
         self.last_progress
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::state::model::{Direction, SyncPhase};
+    use crate::testing::run::{Run, id};
+
+    #[test]
+    fn last_catch_up_includes_the_blocks_that_replaced_the_own_branch() {
+        let mut run = Run::new(1);
+        run.tip(100, 0, 107, 7);
+        run.connect_end(200, 0, id(7), 1, Direction::Outbound);
+        run.sync(300, 0, SyncPhase::Blocks, 7, 15);
+        for height in 1..=15 {
+            run.body(400, 0, height, height, (7, 1));
+        }
+        run.tip(500, 0, 15, 15);
+        run.sync(500, 0, SyncPhase::Synced, 15, 15);
+
+        let snapshot = run.run_snapshot(1_000);
+        let last = snapshot.sync_details[&0].last.as_ref().unwrap();
+        assert_eq!((last.blocks, last.heights), (15, (0, 15)));
+        assert!((1..=15).all(|height| last.senders.of(height).is_some()));
     }
 }

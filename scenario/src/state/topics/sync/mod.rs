@@ -182,7 +182,7 @@ impl SyncState {
             && let Some(catch_up) = &self.catch_up
         {
             let senders = catch_up.senders();
-            self.past.last = Some(Finished { heights: (self.start, height), blocks, took, ended_at: at, senders });
+            self.past.last = Some(Finished { heights: (catch_up.base(self.start), height), blocks, took, ended_at: at, senders });
         }
     }
 
