@@ -59,6 +59,19 @@ impl Choice {
         }
     }
 
+    /// `Ring of eight`. `None` if this program has no such preset or lesson.
+    #[doc(hidden)]
+    pub fn title(self) -> Option<&'static str> {
+        match self {
+            Self::Preset(name) => {
+                // Parsing all presets would hold up the picker. A test checks that this finds the same titles.
+                let (_, text) = BUILT_IN.iter().find(|(known, _)| *known == name)?;
+                text.lines().find_map(|line| line.strip_prefix("title = \"")?.strip_suffix('"'))
+            }
+            Self::Lesson(number) => Some(Lesson::find(number)?.title),
+        }
+    }
+
     /// The command that starts it.
     pub fn command(self) -> String {
         match self {
@@ -79,6 +92,13 @@ impl Choice {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn titles_are_those_of_the_presets() {
+        for (name, _) in BUILT_IN {
+            assert_eq!(Choice::Preset(name).title(), Some(crate::Preset::find(name).unwrap().title.as_str()));
+        }
+    }
 
     #[test]
     fn every_preset_and_lesson_is_offered_once() {

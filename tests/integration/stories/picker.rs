@@ -61,7 +61,7 @@ fn search_narrows_the_list_and_escape_leads_back_step_by_step() {
     assert_eq!(presenter.app.choice(), None);
 
     presenter.press(KeyCode::Esc);
-    assert!(presenter.screen(PROJECTOR).contains("partition-heal"));
+    assert!(presenter.screen(PROJECTOR).contains("Partition and heal"));
     presenter.press(KeyCode::Esc);
     assert!(presenter.screen(PROJECTOR).contains("step 1 of"));
 
@@ -73,7 +73,7 @@ fn search_narrows_the_list_and_escape_leads_back_step_by_step() {
 fn click_selects_an_entry() {
     let mut presenter = over_demo(Switching::Allowed);
     presenter.type_text("Og");
-    let row = presenter.drawing(PROJECTOR).lines().position(|line| line.contains(" world ")).unwrap();
+    let row = presenter.drawing(PROJECTOR).lines().position(|line| line.contains(" Around the world ")).unwrap();
     presenter.app.respond(&Input::Click { column: 5, row: row as u16 }.into());
     presenter.type_text("\n");
     assert_eq!(presenter.app.choice(), Some(Choice::Preset("world")));

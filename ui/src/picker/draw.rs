@@ -8,6 +8,7 @@ use crate::panels::footer::{self, Offer};
 use crate::state::{Hit, RenderContext, Switching};
 use ratatui::layout::Rect;
 use rumormill_scenario::preset::gallery::Choice;
+use rumormill_scenario::values::shell;
 
 /// The list takes this percentage of the screen, within these columns.
 const LIST_SHARE: u16 = 30;
@@ -30,7 +31,8 @@ impl Picker {
     pub(crate) fn draw(&mut self, ctx: &mut RenderContext<'_>, area: Rect) {
         let theme = ctx.theme;
         let (title, rest) = layout::top(area, 1);
-        let (body, keys) = layout::bottom(rest, 1);
+        let (rest, keys) = layout::bottom(rest, 1);
+        let (body, own_node) = layout::bottom(rest, 1);
         ctx.line(layout::inset(title)).put("Rumormill", theme.title).put("  What would you like to see?", theme.label);
 
         let (least, most) = LIST_COLUMNS;
@@ -39,6 +41,9 @@ impl Picker {
         self.draw_list(ctx, list);
         self.draw_preview(ctx, preview);
         self.draw_keys(ctx, keys);
+
+        let command = format!("{} node 8080", shell::program());
+        ctx.line(layout::inset(own_node)).put("Or quit, and run a node of your own: ", theme.label).put(&command, theme.accent);
     }
 
     fn rows(&self) -> Vec<Row> {
@@ -113,8 +118,9 @@ fn count_entries(rows: &[Row]) -> usize {
 }
 
 fn label(choice: Choice) -> String {
+    let title = choice.title().unwrap_or_default();
     match choice {
-        Choice::Preset(name) => name.to_owned(),
-        Choice::Lesson(number) => format!("{number} {}", choice.summary().unwrap_or_default()),
+        Choice::Preset(_) => title.to_owned(),
+        Choice::Lesson(number) => format!("{number} {title}"),
     }
 }

@@ -119,6 +119,7 @@ impl Picker {
 
 /// `words` is in lower case.
 fn is_match(choice: Choice, group: &str, words: &str) -> bool {
-    let text = format!("{group} {} {}", choice.name(), choice.summary().unwrap_or_default()).to_lowercase();
+    let title = choice.title().unwrap_or_default();
+    let text = format!("{group} {} {title} {}", choice.name(), choice.summary().unwrap_or_default()).to_lowercase();
     words.split_whitespace().all(|word| text.contains(word))
 }
