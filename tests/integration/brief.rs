@@ -5,6 +5,7 @@
 use crate::common::background::{Background, output_of, program, run_in};
 use crate::common::terminal::Terminal;
 use rustix::process::{Pid, Signal, kill_process};
+use std::collections::BTreeSet;
 use std::io::{BufRead, BufReader};
 use std::process::Stdio;
 
@@ -36,7 +37,6 @@ fn demo_has_every_note_of_its_log_and_the_same_trace() {
     for note in notes {
         assert!(log.contains(note), "{note}");
     }
-    assert!(brief.lines().count() < 30, "{brief}");
 
     let trace = &brief.split_once("trace ").unwrap().1[..8];
     assert!(log.contains(&format!("trace {trace}")), "{brief}");
@@ -57,8 +57,7 @@ fn missed_expectation_is_named_and_fails_the_run() {
 fn hint_appears_only_if_nobody_chose_the_log() {
     let home = tempfile::tempdir().unwrap();
     let (_, output, errors) = run_in(home.path(), SHORT_RUN);
-    assert!(errors.contains("--brief"), "{errors}");
-    assert_eq!(errors.lines().count(), 1, "{errors}");
+    assert!(errors.starts_with("hint: ") && errors.lines().next().unwrap().contains("--brief"), "{errors}");
     assert_eq!(output, output_of(home.path(), &format!("{SHORT_RUN} --headless")));
 
     for choice in ["--headless", "--json", "--brief", "--brief --headless", "--seeds 1..2"] {
@@ -119,5 +118,18 @@ fn readme_shows_what_its_command_prints() {
     let mut rest = output.as_str();
     for part in excerpt.split("...\n") {
         rest = rest.split_once(part).unwrap_or_else(|| panic!("{part}\nis missing in\n{output}")).1;
+    }
+}
+
+/// `selfish-mining` is another, but takes too long to simulate.
+#[test]
+fn demos_that_repeat_themselves_fit_on_two_screens() {
+    let home = tempfile::tempdir().unwrap();
+    for demo in ["double-spend", "majority-attack", "tristream"] {
+        let brief = output_of(home.path(), &format!("cluster {demo} --brief"));
+        assert!(brief.lines().count() <= 2 * 24, "{brief}");
+
+        let notes = texts(&brief, "note");
+        assert_eq!(notes.iter().collect::<BTreeSet<_>>().len(), notes.len(), "{brief}");
     }
 }

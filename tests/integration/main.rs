@@ -56,3 +56,4 @@ mod sweep;
 mod switching;
 mod waiting;
 mod waking;
+mod without_terminal;

@@ -26,7 +26,8 @@ pub struct NodeRow {
 /// What the running nodes think of one node. Reputations are in hundredths.
 #[derive(Clone, Default)]
 struct Opinions {
-    of_peers: Vec<i32>,
+    /// From its peers, and from those that have banned it.
+    current: Vec<i32>,
     after_penalties: Vec<i32>,
     bans: u64,
 }
@@ -34,7 +35,7 @@ struct Opinions {
 impl Opinions {
     /// A node that everybody has dropped is shown with the reputation that led to that.
     fn reputation(&self) -> Option<f64> {
-        let values = if self.of_peers.is_empty() { &self.after_penalties } else { &self.of_peers };
+        let values = if self.current.is_empty() { &self.after_penalties } else { &self.current };
         if values.is_empty() {
             return None;
         }
@@ -74,7 +75,7 @@ fn opinions(network: &Network) -> Vec<Opinions> {
     for judge in network.running_nodes() {
         for connection in judge.ready_peers() {
             if let Some(peer) = network.index(&connection.peer) {
-                all[peer as usize].of_peers.extend(connection.reputation());
+                all[peer as usize].current.extend(connection.reputation());
             }
         }
         for (peer, reputation) in judge.penalized.iter() {
@@ -82,6 +83,7 @@ fn opinions(network: &Network) -> Vec<Opinions> {
         }
         for peer in judge.banned.iter() {
             all[*peer as usize].bans += 1;
+            all[*peer as usize].current.extend(judge.penalized.get(peer));
         }
     }
     all
