@@ -334,7 +334,7 @@ fn commands_reach_a_watched_node() {
     let id = nodes.known[1].id.parse::<NodeId>().unwrap().short();
     let mut terminal = Terminal::run(&["watch", directory]);
     terminal.wait(TIMEOUT, "the node and its peer", |screen| screen.starts_with(" alice ") && screen.contains("▎● bob"));
-    terminal.expect(":publish\r", "Your message has gone out to 1 peer");
+    terminal.expect(":publish\r", "Your rumor has gone out to 1 peer");
     terminal.expect(":pay bob 1.5 0.02\r", &format!("Pay 1.50 to bob, id {}", &nodes.known[1].id[..16]));
     terminal.expect("\r", "Your payment has gone out to 1 peer");
     // The answer to the command gives way to its outcome, which may arrive in the same frame.

@@ -44,7 +44,7 @@ impl ViewId {
             Self::Chain => "The recent blocks of all branches, the nodes' tips, reorgs",
             Self::Faults => "Active faults, the preset's timeline and expectations, and links as configured and as measured",
             Self::Logs => "Log lines by node and level",
-            Self::Payments => "Balances, waiting and recent payments, and the life of each",
+            Self::Payments => "Balances, pending and recent payments, and the life of each",
         }
     }
 

@@ -186,7 +186,8 @@ fn goodbye(reason: GoodbyeReason) -> &'static str {
         GoodbyeReason::Duplicate => "it keeps another connection with this node",
         GoodbyeReason::Reputation => "this node's reputation is too low",
         GoodbyeReason::Banned => "it banned this node",
-        GoodbyeReason::Idle => "it no longer needs the connection",
+        // A node also gives this reason when its user ends the connection, or takes it offline.
+        GoodbyeReason::Idle => "it chose to disconnect",
     }
 }
 

@@ -9,6 +9,7 @@ use ratatui::layout::Rect;
 use ratatui::style::Style;
 use rumormill_scenario::values::is_unprintable;
 use std::borrow::Cow;
+use std::net::{IpAddr, SocketAddr};
 use unicode_segmentation::UnicodeSegmentation as _;
 
 /// Whether a character is left out. Besides unprintable ones, those are the characters that join or restyle their neighbors:
@@ -34,6 +35,23 @@ pub(crate) fn width(text: &str) -> usize {
     }
     // The buffer gives each grapheme its own cells, even where a font has a ligature for two.
     visible(text).graphemes(true).map(|grapheme| usize::from(grapheme.cell_width())).sum()
+}
+
+/// Shortens an address that is too wide from its beginning, which the machines on one network share. Other names stay as they are.
+pub(crate) fn fit_address<'a>(name: &'a str, columns: usize, ellipsis: &str) -> Cow<'a, str> {
+    let is_address = name.parse::<SocketAddr>().is_ok() || name.parse::<IpAddr>().is_ok();
+    if !is_address || width(name) <= columns {
+        return name.into();
+    }
+
+    // If the last number and the port don't both fit, the host tells more.
+    let host = name.parse::<SocketAddr>().map_or_else(|_| name.to_owned(), |address| address.ip().to_string());
+    let room = columns.saturating_sub(width(ellipsis));
+    let mut ends = name.match_indices(['.', ':']).map(|(at, _)| &name[at + 1..]).filter(|end| end.contains(['.', ':']));
+    match ends.find(|end| end.len() <= room) {
+        Some(end) => format!("{ellipsis}{end}").into(),
+        None => format!("{ellipsis}{}", last_columns(&host, room)).into(),
+    }
 }
 
 /// The longest end of a text that fits into `columns`.
@@ -238,6 +256,19 @@ mod tests {
         let area = buf.area;
         write(&mut LineWriter::new(&mut buf, area, &Glyphs::new(GlyphSet::Unicode)));
         buf.content().iter().map(ratatui::buffer::Cell::symbol).collect()
+    }
+
+    #[test]
+    fn long_address_keeps_the_end_that_tells_it_from_its_neighbors() {
+        for (name, fitted) in [
+            ("192.168.1.7:8080", "~7:8080"),
+            ("192.168.1.17", "~1.17"),
+            ("10.20.30.117:8080", "~.30.117"),
+            ("10.0.0.7", "10.0.0.7"),
+            ("bartholomew", "bartholomew"),
+        ] {
+            assert_eq!(fit_address(name, 8, "~"), fitted);
+        }
     }
 
     #[test]

@@ -148,14 +148,17 @@ fn unknown_receiver(ui: &UiState, name: &str) -> String {
     format!("{mistake}: name a node or peer{example}, or an account of 64 digits")
 }
 
-/// The form for a payment of the selected node. It proposes a peer as the receiver.
+/// The form for a payment of the selected node. If it proposes a peer as the receiver, it opens on the amount.
 pub(crate) fn form(ui: &UiState, peer: Option<&Peer>) -> PopUp {
     let receiver = peer.map(|peer| peer.name.clone()).unwrap_or_default();
     let fields = [("receiver", receiver), ("amount", String::new()), ("fee", format::coins(DEFAULT_FEE))];
     let balance = ui.selected_node().map_or(0, |node| node.balance);
     let title = format!("Pay from {}, balance {}", ui.snapshot.node_name(ui.node), format::coins(balance));
     let mut form = PopUp::form(title, "The receiver is a name, a port or an account", None, fields);
-    form.fields[0].is_proposal = peer.is_some();
+    if peer.is_some() {
+        form.fields[0].is_proposal = true;
+        form.selected = 1;
+    }
     form
 }
 

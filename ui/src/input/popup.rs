@@ -264,7 +264,7 @@ impl PopUp {
                 Some(Field::new("text", Unit::Sentence, None)),
             ),
             HostCommand::Node(_, NodeRequest::Ban { .. }) => {
-                ("Automatic: 10 s, 1 min, then 10 min; if public, 10 min, 1 day, 7 days", None)
+                ("It can't reconnect meanwhile. An automatic ban gets longer each time", None)
             }
             HostCommand::Node(_, NodeRequest::Pay { .. }) => ("Once it is in a block, you can no longer cancel it", None),
             HostCommand::Node(_, NodeRequest::Replace { .. }) => {

@@ -285,7 +285,7 @@ static TABLE: &[KeyBinding] = &[
         .menu(Act, "Pay someone", "Watch the payment spread, and wait for a block to confirm it."),
     payment(Action::Bump, "bump", &[ch('b')]).help("Raises the selected payment's fee"),
     payment(Action::CancelPayment, "cancel", &[ch('c')]).help("Cancels the selected payment"),
-    hint(Action::Traffic, "traffic", &[ch('T')])
+    hint(Action::Traffic, "auto-pay", &[ch('T')])
         .needs(Capability::Traffic)
         .help("Starts or stops the automatic payments")
         .menu(Act, "Pay automatically", "Watch the payments spread, and fill the blocks.")
@@ -413,7 +413,7 @@ static TABLE: &[KeyBinding] = &[
         .needs(Capability::Mining)
         .help("Stops or starts the mining of all nodes")
         .menu(Act, "Stop all miners", "Watch the chain stand still, and payments pile up.")
-        .or("Start all miners", "Watch the next block take the waiting payments."),
+        .or("Start all miners", "Watch the next block take the pending payments."),
     misconduct(Action::Spam, "spam")
         .help("Makes the selected node spam its peers, or stop")
         .menu(Misbehave, "Spam its peers", "It floods them with pings. Watch its reputation fall, until they ban it.")

@@ -15,6 +15,7 @@ use rumormill_scenario::values::format;
 
 /// Columns of a label.
 const LABEL: usize = 12;
+const HASH_DIGITS: usize = 64;
 /// Columns of an amount.
 const AMOUNT: usize = 14;
 /// Smallest number of rows for transactions. With fewer, their titles are omitted.
@@ -35,9 +36,8 @@ pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, block: &ChainBlock, 
         snapshot.chain.iter().filter(|child| position.is_some() && child.parent == position).map(label).collect();
     let place = match block.place {
         _ if let Some(flaw) = ctx.ui.flaws.get(&block.hashes.0) => format!("invalid: {flaw}"),
-        BlockPlace::Shared if ctx.ui.is_single() => "on the main chain".to_owned(),
         _ if block.is_secret => "secret: no honest node has seen it".to_owned(),
-        BlockPlace::Shared => "on the main chain of all nodes that are this far".to_owned(),
+        BlockPlace::Shared => "on the main chain".to_owned(),
         BlockPlace::Branch(number) => format!("on branch {}", theme.branch(number).0),
         BlockPlace::Stale => "stale: on no main chain".to_owned(),
     };
@@ -45,7 +45,7 @@ pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, block: &ChainBlock, 
     let age = format::duration(block.age_at(snapshot.clock.elapsed));
     let branch_work = match block.place {
         BlockPlace::Shared => String::new(),
-        _ => format!("; the branch up to here has {}", work(snapshot.branch_work(block))),
+        _ => format!("; branch so far: {}", work(snapshot.branch_work(block))),
     };
     let mut rows: Vec<(&str, String, Style)> = vec![
         ("place", place, marker(theme, ctx.glyphs.set, block.place).1),
@@ -103,13 +103,32 @@ fn draw_header(ctx: &mut RenderContext<'_>, area: Rect, block: &ChainBlock) -> R
     ];
     let rows: Vec<_> = rows.into_iter().filter_map(|(label, text, is_hash)| Some((label, text?, is_hash))).collect();
     let reserved = if block.transactions == 0 { 1 } else { MIN_ROWS };
-    let (own, rest) = layout::top(area, (rows.len() as u16).min(area.height.saturating_sub(reserved)));
+    let room = area.height.saturating_sub(reserved);
+
+    let is_narrow = usize::from(area.width) <= LABEL + HASH_DIGITS;
+    let halved = halve_hashes(&rows);
+    let rows = if is_narrow && halved.len() <= room.into() { halved } else { rows };
+
+    let (own, rest) = layout::top(area, (rows.len() as u16).min(room));
     for (row, (label, text, is_hash)) in rows.iter().enumerate() {
         let mut writer = ctx.line(layout::row(own, row));
         let columns = writer.skip(1).left(LABEL, label, theme.label).room();
         if *is_hash { put_hash(&mut writer, theme, text, columns) } else { _ = writer.put(text, theme.text) }
     }
     rest
+}
+
+/// Gives the second half of each hash a row of its own.
+fn halve_hashes(rows: &[(&'static str, String, bool)]) -> Vec<(&'static str, String, bool)> {
+    let mut halved = Vec::new();
+    for (label, text, is_hash) in rows {
+        let (first, second) = text.split_at(text.len().min(HASH_DIGITS / 2));
+        halved.push((*label, first.to_owned(), *is_hash));
+        if !second.is_empty() {
+            halved.push(("", second.to_owned(), false));
+        }
+    }
+    halved
 }
 
 /// Lists payer, payee and amount of each transfer. Only the visible rows are looked at, so that thousands scroll without delay.

@@ -188,7 +188,7 @@ fn cells<'a>(blocks: &'a [ChainBlock]) -> impl Fn(&RenderContext<'_>, &'a ChainB
             BlockPlace::Stale => (theme.label, theme.label, ctx.ui.stale_or_invalid(block).to_owned()),
             _ => (theme.text, theme.title, names(ctx.snapshot, &block.tip_of, columns.saturating_sub(3))),
         };
-        let (miner, color) = ctx.name(&block.miner);
+        let (miner, color) = ctx.short_name(&block.miner, miners - 1);
         let id_style = if let BlockPlace::Branch(number) = block.place { theme.branch(number).1 } else { theme.label };
         let transactions = known(block.size, || format::count(block.transactions.into()));
         let size = known(block.size, || format::bytes(block.size));

@@ -196,7 +196,7 @@ fn sentence(ctx: &RenderContext<'_>, relay: &Relay) -> Sentence {
         RelayKind::Message if let Some(sender) = ctx.ui.rumor_sender(relay) => {
             vec![plain("a rumor that claims to be from "), named(ctx, sender)]
         }
-        RelayKind::Message if ctx.ui.play.deeds.is_yours(relay) => vec![("your message".to_owned(), theme.ok.bold())],
+        RelayKind::Message if ctx.ui.play.deeds.is_yours(relay) => vec![("your rumor".to_owned(), theme.ok.bold())],
         RelayKind::Message => vec![plain(note)],
         RelayKind::Reorg
             if ctx.ui.is_single()

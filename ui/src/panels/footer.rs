@@ -207,7 +207,8 @@ fn suggestion(ctx: &RenderContext<'_>) -> Option<String> {
         return None;
     }
 
-    let mut steps = vec![(Action::Publish, "to spread a rumor"), (Action::Traffic, "for payments"), (Action::Menu, "for more")];
+    let mut steps =
+        vec![(Action::Publish, "to spread a rumor"), (Action::Traffic, "to pay automatically"), (Action::Menu, "for more")];
     steps.retain(|(action, _)| *action != Action::Traffic || !ctx.snapshot.sends_sample_payments);
     let steps: Vec<String> =
         steps.iter().filter_map(|(action, what)| Some(format!("{} {what}", ctx.key_label(*action)?))).collect();

@@ -141,7 +141,7 @@ pub(crate) fn clock(ctx: &RenderContext<'_>, frozen: bool, age: Option<Duration>
     }
     // Most clusters pay from the start.
     if snapshot.sends_sample_payments && ctx.ui.host.kind != HostKind::Cluster {
-        parts.push(("traffic on".to_owned(), theme.busy));
+        parts.push(("auto-pay on".to_owned(), theme.busy));
     }
     let mode = match clock.mode {
         _ if age.is_some() => ctx.key_label(Action::SeekForward).map(|key| (format!("{key} forward"), theme.label)),

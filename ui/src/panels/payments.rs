@@ -77,9 +77,9 @@ impl Payments {
         let payments = self.matching(ctx.ui);
         let waiting = payments.iter().filter(|payment| payment.status.is_waiting()).count();
         let count = match snapshot.unlisted_waiting() {
-            0 => format!("{waiting} waiting"),
-            _ if !self.filter.is_empty() => format!("at least {waiting} waiting"),
-            unlisted => format!("{} waiting, {waiting} of them listed", format::exact(waiting as u64 + unlisted)),
+            0 => format!("{waiting} pending"),
+            _ if !self.filter.is_empty() => format!("at least {waiting} pending"),
+            unlisted => format!("{} pending, {waiting} of them listed", format::exact(waiting as u64 + unlisted)),
         };
         let note = ctx.join([Some(count), filter_note(&self.filter)]);
         let inside = ctx.frame(area, "Payments", &note);
@@ -122,10 +122,10 @@ impl Payments {
                 false => (snapshot.account_name(&transfer.to), format::coins(transfer.amount)),
             };
             let (time, id, fee) = (time_of(ctx.ui, payment, payment.at), payment.id.short(), format::coins(transfer.fee));
-            let [(from, payer), (to, payee)] = [&from, &to].map(|name| ctx.name(name));
+            let [(from, payer), (to, payee)] = [&from, &to].map(|name| ctx.short_name(name, names - 1));
             let [payer, payee, amount_style] = if is_version { [theme.label; 3] } else { [payer, payee, theme.title] };
             let styles = [theme.label, theme.label, payer, payee, amount_style, theme.label, status_style(ctx, &payment.status)];
-            draw_row(ctx, at, [&time, &id, from, to, &amount, &fee, &state(snapshot, payment)], styles);
+            draw_row(ctx, at, [&time, &id, &from, &to, &amount, &fee, &state(snapshot, payment)], styles);
             ctx.finish_row(at, ctx.active && position == selected, Hit::Row(position));
         }
     }
@@ -172,9 +172,9 @@ pub(crate) fn state(snapshot: &Snapshot, payment: &Payment) -> String {
         PaymentStatus::Confirmed { .. } => {
             return format::plural(snapshot.confirmations(payment), "confirmation", "confirmations");
         }
-        PaymentStatus::Pending => "waiting",
+        PaymentStatus::Pending => "pending",
         PaymentStatus::Queued => "queued",
-        PaymentStatus::Returned => "waiting again",
+        PaymentStatus::Returned => "pending again",
         PaymentStatus::Unaffordable => "not affordable",
         PaymentStatus::Replaced { .. } => "replaced",
         PaymentStatus::Conflict { .. } => "in conflict",

@@ -185,7 +185,7 @@ fn transactions(snapshot: &Snapshot, reorg: &Reorg) -> (String, Vec<String>) {
     let adopted_until = reorg.fork.saturating_add(reorg.new.blocks.len() as u64);
     let has_gap = snapshot.chain.first().is_some_and(|lowest| lowest.height.saturating_sub(1) > adopted_until)
         || reorg.new.blocks.iter().any(|block| block.earlier.is_some());
-    let not_found = if has_gap { "no longer tracked" } else { "waiting for a block" };
+    let not_found = if has_gap { "no longer tracked" } else { "pending again" };
     let mut parts = ["in the adopted blocks too", "in later blocks", not_found, "replaced", "reversed"].map(|text| (0, text));
     let mut reversed = Vec::new();
     for (slot, transfer) in &dropped {

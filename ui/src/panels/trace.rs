@@ -157,7 +157,9 @@ pub(crate) fn draw_spread(ctx: &mut RenderContext<'_>, area: Rect, relay: &Relay
     writer.skip(1).left(label, "reached", theme.label).put(&format!("{seen} of {running} nodes"), style);
     if relay.is_timed() {
         let (half, last) = (format::millis(relay.p50), format::millis(relay.took));
-        writer.put(&format!(", half after {half}, the last after {last}"), theme.text).skip(3);
+        let both = format!(", half after {half}, the last after {last}");
+        let times = if both.len() <= writer.room() { both } else { format!(" in {last}") };
+        writer.put(&times, theme.text).skip(3);
         let hint = "Enter shows its path";
         if writer.room() > hint.len() {
             writer.put(hint, theme.label);

@@ -22,7 +22,7 @@ pub(crate) use condition::{known_text, word};
 pub(crate) use rumormill_scenario::state::diagnosis::Condition;
 
 use crate::canvas::layout;
-use crate::canvas::line_writer::{LineWriter, width};
+use crate::canvas::line_writer::{LineWriter, fit_address, width};
 use crate::keys::{Action, InputMode, KeyContext, KeyMap};
 use crate::style::glyphs::Glyphs;
 use crate::style::theme::{Theme, Tint};
@@ -52,6 +52,7 @@ use rumormill_scenario::state::model::{
 use rumormill_scenario::values::format;
 use spotlight::Spotlight;
 use spread::Spread;
+use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
@@ -588,6 +589,12 @@ impl RenderContext<'_> {
     /// What a node or a peer is called here, and its color.
     pub(crate) fn name<'a>(&self, name: &'a str) -> (&'a str, Style) {
         (if self.is_own(name) { "you" } else { name }, self.name_style(name))
+    }
+
+    /// Like [`Self::name`], but of an address that is wider than `columns`, it keeps the end.
+    pub(crate) fn short_name<'a>(&self, name: &'a str, columns: usize) -> (Cow<'a, str>, Style) {
+        let (name, style) = self.name(name);
+        (fit_address(name, columns, self.glyphs.ellipsis), style)
     }
 
     /// Writes a sentence in which the names of nodes have their colors.

@@ -106,14 +106,14 @@ impl Spread {
         if self.is_yours() { YOUR_LENGTH } else { LENGTH }
     }
 
-    /// `block`, `your message`
+    /// `block`, `your rumor`
     pub(crate) fn subject(&self) -> &'static str {
         match self.moving.as_ref().map(|shown| shown.kind) {
             Some(RelayKind::Message) if !self.is_yours() => "message",
             _ if !self.is_yours() => "block",
             Some(RelayKind::Block) => "your block",
             Some(RelayKind::Transaction) => "your payment",
-            _ => "your message",
+            _ => "your rumor",
         }
     }
 
@@ -172,6 +172,11 @@ impl Spread {
 
         let may_lack = self.moving.as_ref().is_some_and(|item| item.height.is_none_or(|height| node.height < height));
         (may_lack || self.is_yours()) && !self.arrivals.contains_key(&node.index)
+    }
+
+    /// The most hops to any node, including those that the picture hasn't reached yet. The colors of all hops depend on it.
+    pub(crate) fn depth(&self) -> u8 {
+        self.arrivals.values().map(|(_, hops)| *hops).max().unwrap_or(0)
     }
 
     /// The hops from the origin to a node that has the item already. They stay until the next one spreads.

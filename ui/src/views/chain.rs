@@ -19,6 +19,11 @@ const TIPS: Panel = 1;
 const REORGS: Panel = 2;
 /// The selected block beside the list. It never has the focus.
 const PREVIEW: Panel = 3;
+/// The width that the list of blocks needs, and what it needs in addition for the nodes at each tip.
+const LIST_COLUMNS: u16 = 63;
+const TIP_OF_COLUMNS: u16 = 15;
+/// The panels beside it have room for a whole hash at this width.
+const MAX_SIDE: u16 = 80;
 /// Rows for the reorgs, once there are any.
 const REORG_ROWS: usize = 4;
 /// Rows for the tips: those of a fork, and of a node that is behind on each branch.
@@ -168,7 +173,9 @@ impl View for Chain {
         let size = Size::of(ctx.buf.area);
         let height = |panel, count| if self.has_panel(ctx.ui, panel) { rows(count, size.border_rows() + 1) } else { 0 };
         if size == Size::Full {
-            let (blocks, side) = layout::left(area, area.width - layout::share(area.width, 40).min(64));
+            let list = if ctx.ui.is_single() { LIST_COLUMNS } else { LIST_COLUMNS + TIP_OF_COLUMNS };
+            let side = area.width.saturating_sub(list).max(layout::share(area.width, 40)).min(MAX_SIDE);
+            let (blocks, side) = layout::left(area, area.width - side);
             let (tips, rest) = layout::top(side, height(TIPS, TIP_ROWS));
             let (preview, reorgs) = layout::bottom(rest, height(REORGS, REORG_ROWS.max(usize::from(rest.height) / 4)));
             return vec![(BLOCKS, blocks), (TIPS, tips), (PREVIEW, preview), (REORGS, reorgs)];

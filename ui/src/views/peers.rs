@@ -125,10 +125,12 @@ impl View for Peers {
     fn areas(&self, ctx: &RenderContext<'_>, area: Rect) -> Vec<(Panel, Rect)> {
         let border = Size::of(ctx.buf.area).border_rows();
         let min_details = rows(MIN_DETAILS, border).min(area.height / 2);
+        let max_book = rows(address_book_rows(ctx.ui), border);
         let (table, rest) = layout::top(area, rows(ctx.ui.peer_room.rows(), border + 1).min(area.height - min_details));
         if !self.has_panel(ctx.ui, DETAILS) {
             let has_book = self.has_panel(ctx.ui, ADDRESS_BOOK);
-            return if has_book { vec![(TABLE, table), (ADDRESS_BOOK, rest)] } else { vec![(TABLE, area)] };
+            let (table, address_book) = layout::bottom(area, if has_book { max_book.min(rest.height) } else { 0 });
+            return vec![(TABLE, table), (ADDRESS_BOOK, address_book)];
         }
 
         // The two share what is left beyond their least sizes.
@@ -138,7 +140,7 @@ impl View for Peers {
             Some(spare) if self.has_panel(ctx.ui, ADDRESS_BOOK) => (min_details + spare * 2 / 3).min(max_details),
             _ => rest.height,
         };
-        let (details, address_book) = layout::top(rest, details);
+        let (details, address_book) = layout::top(rest, details.max(rest.height.saturating_sub(max_book)));
         vec![(TABLE, table), (DETAILS, details), (ADDRESS_BOOK, address_book)]
     }
 
@@ -150,4 +152,11 @@ impl View for Peers {
             _ => self.table.draw(ctx, area, node, false),
         }
     }
+}
+
+/// The rows that the selected node's address book can fill, with its titles. They double, so that the panels rarely move.
+fn address_book_rows(ui: &UiState) -> usize {
+    let book = ui.selected_node().and_then(|node| node.address_book.as_ref());
+    let entries = book.map_or(0, |book| book.entries.len());
+    (entries + 1).next_power_of_two().max(MIN_ADDRESS_BOOK)
 }

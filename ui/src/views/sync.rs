@@ -29,6 +29,8 @@ const LAG: Panel = 2;
 const MIN_BLOCKS: u16 = 6;
 /// Smallest height of the chart.
 const MIN_CHART: u16 = 5;
+/// Its largest height. It mostly has a few bars, and a higher chart tells no more.
+const MAX_CHART: u16 = 7;
 
 #[derive(Clone)]
 pub(crate) struct SyncPage {
@@ -149,15 +151,15 @@ impl View for SyncPage {
                 return vec![(LIST, nodes), (BLOCKS, rest)];
             }
 
-            let block_rows = layout::share(area.height, 36);
-            let has_blocks = size == Size::Full && rest.height >= block_rows + MIN_CHART;
-            let (blocks, lag) = layout::top(rest, if has_blocks { block_rows } else { 0 });
+            let has_blocks = rest.height >= MIN_BLOCKS + MAX_CHART;
+            let (blocks, lag) = layout::bottom(rest, if has_blocks { MAX_CHART } else { rest.height });
             return vec![(LIST, nodes), (BLOCKS, blocks), (LAG, lag)];
         }
 
-        let wanted = table_rows(ctx.ui.peer_room.rows() + 1).max(layout::share(area.height, 50));
+        let beside_table = area.height.saturating_sub(table_rows(ctx.ui.peer_room.rows() + 1));
+        let chart_rows = beside_table.min(area.height / 3).clamp(MIN_CHART, MAX_CHART);
         let has_chart = has_lagged && area.height >= MIN_BLOCKS + MIN_CHART;
-        let (middle, lag) = layout::top(area, if has_chart { wanted.min(area.height - MIN_CHART) } else { area.height });
+        let (middle, lag) = layout::bottom(area, if has_chart { chart_rows } else { 0 });
         let (blocks, sources) = layout::left(middle, layout::share(middle.width, 52));
         // Without frames, a gap keeps the two apart.
         let sources = layout::left(sources, u16::from(size != Size::Full)).1;

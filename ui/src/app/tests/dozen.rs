@@ -154,7 +154,6 @@ fn short_help_fits_a_small_screen_and_has_only_keys_that_work() {
 
             let has_menu = snapshot.controls.peers && snapshot.recording.is_none() && "1237".contains(app.ui.view().digit());
             assert_eq!(page.contains("menu of actions"), has_menu, "{page}");
-            assert!(!page.contains("kill the node"), "the menu teaches it:\n{page}");
             let help: String = page.lines().skip_while(|line| !line.contains("Help")).collect();
             assert!(help.contains("q quit") && !help.contains(" more"), "{page}");
 
@@ -165,9 +164,19 @@ fn short_help_fits_a_small_screen_and_has_only_keys_that_work() {
 }
 
 #[test]
+fn short_help_of_a_cluster_has_its_main_actions() {
+    let mut app = showing(snapshots::partitioned(snapshots::TICK));
+    press(&mut app, "?");
+    let page = screen(&mut app, (80, 24));
+    for entry in ["M spread a rumor", "x kill the node", "u undo your action"] {
+        assert!(page.contains(entry), "{entry} in\n{page}");
+    }
+}
+
+#[test]
 fn form_proposes_the_selected_peer_and_shows_a_mistake_at_its_field() {
     let mut app = showing(node_with_peers(3).run_snapshot(1_000));
-    press(&mut app, "j$\n1,50\n");
+    press(&mut app, "j$1,50\n");
     let page = screen(&mut app, (80, 24));
     let lines: Vec<&str> = page.lines().skip_while(|line| !line.contains("receiver :8002")).collect();
     assert!(lines[1].contains("> amount   1,50") && lines[2].contains("the amount is a number"), "{page}");

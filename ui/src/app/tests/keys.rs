@@ -447,7 +447,7 @@ fn check_run_key(app: &mut App, action: Action) {
         Action::Ban => {
             act(app, Action::Show(ViewId::Peers));
             assert_eq!(act(app, action), None, "it opens a pop-up");
-            assert!(page(app).contains("10 s, 1 min, then 10 min"));
+            assert!(page(app).contains("gets longer each time"));
             act(app, Action::Decrease);
             act(app, Action::Confirm).map_or_else(
                 || panic!("no command"),

@@ -267,3 +267,29 @@ fn parts_are_drawn_apart_even_without_a_fault() {
     let is_left = ["n0", "n2", "n4", "n1", "n3", "n5"].map(|name| column(name) < column("╏"));
     assert_eq!(is_left, [true, true, true, false, false, false], "{shown}");
 }
+
+#[test]
+fn ban_is_never_labeled_right_beside_another_node() {
+    let mut labels = 0;
+    for (judge, banned) in
+        (0..10).flat_map(|judge| (0..10).map(move |banned| (judge, banned))).filter(|(one, other)| one != other)
+    {
+        let mut snapshot = network(10, 1, 1);
+        snapshot.nodes[judge].bans = vec![Ban { id: id(banned as u32).to_string(), until: Duration::MAX, ..Ban::default() }];
+        let mut app = showing(snapshot);
+        press(&mut app, "t");
+        let page = screen(&mut app, (80, 24));
+
+        for (before, after) in
+            page.lines().filter(|line| !line.contains("has banned")).filter_map(|line| line.split_once("banned"))
+        {
+            let left: Vec<char> = before.chars().collect();
+            let left: String = left[left.len().saturating_sub(4)..].iter().collect();
+            let right: String = after.chars().take(4).collect();
+            let is_beside = |node: usize| [&left, &right].iter().any(|side| side.contains(&format!("n{node}")));
+            assert!((0..10).all(|node| node == banned || !is_beside(node)), "{page}");
+            labels += 1;
+        }
+    }
+    assert!(labels > 45, "{labels}");
+}

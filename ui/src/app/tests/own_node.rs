@@ -107,14 +107,14 @@ fn command_for_a_friend_gives_way_only_to_peers() {
 fn suggestion_stays_until_the_user_does_something() {
     let mut app = showing(own_node(1).run_snapshot(1_000));
     press(&mut app, "32:connect 8080\n");
-    assert_shows(&mut app, &["Try M to spread a rumor, T for payments", "1 Cluster", "7 Faults"]);
+    assert_shows(&mut app, &["Try M to spread a rumor, T to pay automatically", "1 Cluster", "7 Faults"]);
 
     press(&mut app, "T");
     assert_lacks(&mut app, "Try ");
 }
 
 #[test]
-fn menu_has_the_faults_and_the_help_leaves_them_out() {
+fn menu_and_help_have_the_faults_of_a_single_node() {
     let mut run = own_node(1);
     let mut app = showing(run.run_snapshot(1_000));
     press(&mut app, "7f");
@@ -126,8 +126,8 @@ fn menu_has_the_faults_and_the_help_leaves_them_out() {
     assert_lacks(&mut app, "Misbehave");
 
     press(&mut app, "f?");
-    assert_shows(&mut app, &["menu of actions"]);
-    assert_lacks(&mut app, "offline");
+    assert_shows(&mut app, &["menu of actions", "offline"]);
+    assert_lacks(&mut app, "kill");
 }
 
 #[test]

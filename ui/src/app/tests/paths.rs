@@ -1,6 +1,7 @@
 //! Networks that are too large to draw, which show the paths of their latest block or rumor.
 
 use super::*;
+use rumormill_scenario::preset::{StageFigure, StagePanel};
 use rumormill_scenario::state::limits::BLOCK_HOPS;
 use rumormill_scenario::state::model::{Hop, Relay, RelayKind};
 
@@ -9,6 +10,12 @@ const UNREACHED: u32 = 3;
 
 /// A rumor has spread from n0, and each node has told three others. Its slow motion is about to start.
 fn app_with_rumor(count: u32) -> App {
+    let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, with_rumor(count));
+    app.animate(Duration::ZERO);
+    app
+}
+
+fn with_rumor(count: u32) -> Snapshot {
     let reached: Vec<u32> = (0..count - UNREACHED).filter(|node| *node != 2).collect();
     let mut hops = Vec::new();
     for (position, node) in reached.iter().enumerate() {
@@ -29,9 +36,7 @@ fn app_with_rumor(count: u32) -> App {
 
     let mut snapshot = snapshots::cluster(count, snapshots::TICK);
     snapshot.relays = vec![Arc::new(rumor)];
-    let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, snapshot);
-    app.animate(Duration::ZERO);
-    app
+    snapshot
 }
 
 fn app_after_rumor(count: u32) -> App {
@@ -97,4 +102,24 @@ fn paths_can_be_drawn_at_every_size() {
             assert_eq!(text(&drawn(&mut app, width, height)).lines().count(), usize::from(height));
         }
     }
+}
+
+/// The legend has the colors of all hops from the start.
+#[test]
+fn bar_of_a_hop_keeps_its_color_while_the_rumor_spreads() {
+    let figures = StagePanel::Figures { title: None, show: vec![StageFigure::Hops] };
+    let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, stage::with_stage(with_rumor(100), vec![figures]));
+
+    let mut colors = Vec::new();
+    for _ in 0..60 {
+        app.animate(Duration::from_millis(50));
+        let buf = drawn(&mut app, 120, 36);
+        let Some(row) = text(&buf).lines().position(|line| line.contains(" 2 hops")) else { continue };
+        let mut cells = (0..120).map(|column| &buf[(column, row as u16)]);
+        colors.extend(cells.find(|cell| "█━".contains(cell.symbol())).map(|cell| cell.fg));
+    }
+
+    assert!(colors.len() > 10, "{}", text(&drawn(&mut app, 120, 36)));
+    colors.dedup();
+    assert_eq!(colors.len(), 1, "{colors:?}");
 }

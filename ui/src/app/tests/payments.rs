@@ -15,6 +15,14 @@ fn node_with_alice() -> Snapshot {
     snapshot
 }
 
+/// Opens the form, replaces the proposed receiver, and goes back to the amount.
+fn open_form_for(app: &mut App, receiver: &str) {
+    press(app, "$");
+    press_code(app, KeyCode::Up);
+    press(app, receiver);
+    press_code(app, KeyCode::Tab);
+}
+
 pub(super) fn payment(number: u8, fee: u64, status: PaymentStatus) -> Payment {
     let (from, to, at) = (AccountId([0xab; 32]), AccountId([0xcd; 32]), Duration::from_secs(number.into()));
     Payment {
@@ -92,8 +100,7 @@ fn peer_without_a_name_is_paid_by_its_port() {
     let peer = &mut snapshot.nodes[0].peers[0];
     (peer.name, peer.id) = (":8080".to_owned(), format!("00{}", "12".repeat(31)));
     let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, snapshot);
-    press(&mut app, "$8088");
-    press_code(&mut app, KeyCode::Tab);
+    open_form_for(&mut app, "8088");
     press(&mut app, "5\n");
     let page = text(&drawn(&mut app, 80, 24));
     assert!(page.contains("8088 is unknown: name a node"), "{page}");
@@ -113,8 +120,7 @@ fn peer_whose_id_begins_like_a_port_does_not_get_its_payments() {
     peers[0].id = "8080".repeat(16);
     (peers[1].name, peers[1].id) = (":8080".to_owned(), "12".repeat(32));
     let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, snapshot);
-    press(&mut app, "$8080");
-    press_code(&mut app, KeyCode::Tab);
+    open_form_for(&mut app, "8080");
     assert_eq!(press(&mut app, "5\n"), None);
     assert!(matches!(press(&mut app, "\n"), Some(HostCommand::Node(_, NodeRequest::Pay { to, .. })) if to == "12".repeat(32)));
 }
@@ -149,9 +155,7 @@ fn form_proposes_the_selected_peer_after_it_has_left() {
     for (peers, selection) in [(1, ""), (2, "3j")] {
         let mut app = after_departure(peers);
         press(&mut app, selection);
-        press(&mut app, "$");
-        press_code(&mut app, KeyCode::Tab);
-        press(&mut app, "7\n");
+        press(&mut app, "$7\n");
         assert_eq!(confirmed_account(&mut app), Some(id(peers).to_string()), "{peers} peers");
     }
 }
@@ -189,8 +193,7 @@ fn digits_that_can_be_a_port_are_confirmed_as_the_start_of_an_id() {
     let mut snapshot = node_with_alice();
     snapshot.nodes[0].peers[0].id = "8080".repeat(16);
     let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, snapshot);
-    press(&mut app, "$8080");
-    press_code(&mut app, KeyCode::Tab);
+    open_form_for(&mut app, "8080");
     assert_eq!(press(&mut app, "5\n"), None);
     assert!(text(&drawn(&mut app, 80, 24)).contains("Pay 5.00 to 8080, id 8080808080808080?"));
 }
@@ -200,8 +203,7 @@ fn node_whose_id_begins_like_a_port_does_not_get_its_payments() {
     let mut snapshot = node_with_alice();
     snapshot.nodes[0].id = "8080".repeat(16);
     let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, snapshot.clone());
-    press(&mut app, "$8080");
-    press_code(&mut app, KeyCode::Tab);
+    open_form_for(&mut app, "8080");
     assert_eq!(press(&mut app, "5\n"), None, "no peer has the port, so the id needs a confirmation");
 
     snapshot.nodes[0].peers[0].name = ":8080".to_owned();
@@ -213,8 +215,7 @@ fn node_whose_id_begins_like_a_port_does_not_get_its_payments() {
 #[test]
 fn form_stays_open_until_it_is_right() {
     let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, node_with_alice());
-    press(&mut app, "$abababab");
-    press_code(&mut app, KeyCode::Tab);
+    open_form_for(&mut app, "abababab");
     assert_eq!(press(&mut app, "2x\n"), None);
     assert!(text(&drawn(&mut app, 80, 24)).contains("the amount is a number of coins"));
     press_code(&mut app, KeyCode::Backspace);
@@ -241,7 +242,7 @@ fn reorg_names_a_reversed_payment_and_its_rival() {
 
 #[test]
 fn old_reorg_does_not_claim_that_its_payments_still_wait() {
-    for (missing_blocks, expected) in [(0, "1 dropped: 1 waiting for a block"), (1, "1 dropped: 1 no longer tracked")] {
+    for (missing_blocks, expected) in [(0, "1 dropped: 1 pending again"), (1, "1 dropped: 1 no longer tracked")] {
         let mut snapshot = snapshots::cluster(8, snapshots::TICK);
         let reorg = Arc::make_mut(&mut snapshot.reorgs[0]);
         reorg.fork = snapshot.chain[0].height - 1 - reorg.new.blocks.len() as u64 - missing_blocks;

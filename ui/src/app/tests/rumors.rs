@@ -304,7 +304,7 @@ fn long_chat_leaves_no_rows_without_text() {
 
     let page = screen(&mut app, (130, 40));
     assert!(page.contains("you  line 11"), "{page}");
-    assert!(!page.contains("★ your message"), "{page}");
+    assert!(!page.contains("★ your rumor"), "{page}");
 }
 
 #[test]

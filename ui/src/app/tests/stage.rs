@@ -5,7 +5,7 @@ use rumormill_scenario::preset::{BlockPart, Stage, StageFigure, StagePanel};
 use rumormill_scenario::state::model::{ClockMode, PaymentStatus, TxId};
 use rumormill_scenario::{Moment, Scene};
 
-fn with_stage(mut snapshot: Snapshot, panels: Vec<StagePanel>) -> Snapshot {
+pub(super) fn with_stage(mut snapshot: Snapshot, panels: Vec<StagePanel>) -> Snapshot {
     let mut stage = Stage::default();
     (stage.panels, stage.steps, stage.block_capacity) = (panels, (1, 3), 10_000);
     stage.numbers = [(StageFigure::Stale, 1_234), (StageFigure::AdversaryPower, 350_000)].into();
@@ -137,7 +137,7 @@ fn panels_count_the_waiting_payments_that_are_not_listed() {
 
     press(&mut app, "9");
     let shown = page(&mut app);
-    assert!(shown.contains("651 waiting, 317 of them listed"), "{shown}");
+    assert!(shown.contains("651 pending, 317 of them listed"), "{shown}");
 }
 
 #[test]

@@ -2,7 +2,7 @@
 
 use super::*;
 use rumormill_node::proto::{DialError, Event};
-use rumormill_scenario::state::model::{Direction, RunKind};
+use rumormill_scenario::state::model::{Direction, Host, HostReport, RunKind};
 use rumormill_scenario::state::{Happening, Incident, NamedPeer, RunEvent};
 use rumormill_scenario::testing::run::transaction;
 use rumormill_scenario::testing::run::{Run, id};
@@ -108,4 +108,16 @@ fn time_beside_a_route_is_that_of_the_route() {
         let row = page.lines().find(|row| row.contains("■ block 1")).expect(&page);
         assert!(!row.contains("1.5 s"), "{page}");
     }
+}
+
+#[test]
+fn empty_watch_names_a_cluster_that_it_cannot_reach() {
+    let mut run = Run::of_kind(RunKind::Watch, &[], 1_700_000_000);
+    run.run_state.report(HostReport::Identity(Host::watch(true)));
+    let page = text(&drawn(&mut dozen::showing(run.run_snapshot(1_000)), 80, 24));
+    assert!(page.contains("None of your nodes runs"), "{page}");
+
+    run.run_state.report(HostReport::Unreachable(vec!["your cluster hello has no RPC server".to_owned()]));
+    let page = text(&drawn(&mut dozen::showing(run.run_snapshot(2_000)), 80, 24));
+    assert!(page.contains("your cluster hello has no RPC server") && !page.contains("None of"), "{page}");
 }

@@ -128,7 +128,8 @@ pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect) {
             _ => payments(ctx, block.transactions.into()),
         };
         // A low card has room for one text, and its color alone must not tell that it is stale.
-        let text = if block.place == BlockPlace::Stale && rows <= 2 { &content } else { ctx.name(&block.miner).0 };
+        let miner = ctx.short_name(&block.miner, usize::from(CARD) - 4).0;
+        let text: &str = if block.place == BlockPlace::Stale && rows <= 2 { &content } else { &miner };
         draw_card(ctx, card, [&title, text, &content], block_style(ctx, block), block.is_secret);
         let from = block.parent.and_then(|parent| *window.lanes.get(parent)?).filter(|_| block.height > window.first);
         let row = |lane: usize| inside.y.saturating_add(lane as u16 * rows + (rows - 1) / 2);
@@ -159,7 +160,7 @@ fn draw_next_card(ctx: &mut RenderContext<'_>, card: Rect, node: &Node) {
     let of_all = if selected < waiting && selected > 0 { format!("of {}", format::count(waiting)) } else { String::new() };
 
     let texts = if card.height > 2 && selected == waiting && waiting > 0 {
-        ["next", "waiting", &content]
+        ["next", "pending", &content]
     } else {
         ["next", &content, &of_all]
     };

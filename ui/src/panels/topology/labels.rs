@@ -11,19 +11,23 @@ use ratatui::layout::Rect;
 use ratatui::style::Style;
 use rumormill_scenario::state::model::{FaultKind, Snapshot};
 
+/// Columns that a label keeps from the name of an unrelated node, in addition to the usual gap.
+const CLEARANCE: u16 = 2;
+
 /// Where labels can go.
-struct Board {
+struct Board<'a> {
     area: Rect,
+    places: &'a [Place],
     taken: Vec<Rect>,
 }
 
 pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, links: &[DrawnLink], places: &[Place], router: &Router<'_>) {
     let theme = ctx.theme;
-    let mut board = Board { area, taken: places.iter().map(|place| place.label).collect() };
+    let mut board = Board { area, places, taken: places.iter().map(|place| place.label).collect() };
 
     if ctx.poster.is_none() {
         for (from, to) in bans(ctx.snapshot) {
-            board.put_on(ctx, &router.route(from, to), "banned", theme.bad);
+            board.put_on(ctx, &router.route(from, to), &[to], "banned", theme.bad);
         }
         for (position, text, style) in tags(ctx) {
             board.put_beside(ctx, places[position].label, &text, style);
@@ -34,7 +38,8 @@ pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, links: &[DrawnLink],
         let Some(label) = &link.label else { continue };
         let is_of_fault = matches!(link.kind.unselected(), Kind::Cut | Kind::Impaired);
         let style = if is_of_fault { link.kind.style(ctx) } else { theme.text };
-        board.put_on(ctx, &router.route(link.ends.0, link.ends.1), label, style);
+        let (from, to) = link.ends;
+        board.put_on(ctx, &router.route(from, to), &[from, to], label, style);
     }
 }
 
@@ -68,9 +73,17 @@ fn tags(ctx: &RenderContext<'_>) -> Vec<(usize, String, Style)> {
     tags
 }
 
-impl Board {
-    fn put_on(&mut self, ctx: &mut RenderContext<'_>, route: &Route, text: &str, style: Style) {
-        if let Some(place) = routes::label_place(route, width(text) as u16, self.area, &self.taken) {
+impl Board<'_> {
+    /// A label right beside a name reads as a remark on that node, so it keeps away from all but those that it is `about`.
+    fn put_on(&mut self, ctx: &mut RenderContext<'_>, route: &Route, about: &[usize], text: &str, style: Style) {
+        let mut avoided = self.taken.clone();
+        for (position, Place { label, .. }) in self.places.iter().enumerate() {
+            if !about.contains(&position) {
+                avoided.push(Rect { x: label.x.saturating_sub(CLEARANCE), width: label.width + 2 * CLEARANCE, ..*label });
+            }
+        }
+
+        if let Some(place) = routes::label_place(route, width(text) as u16, self.area, &avoided) {
             self.put(ctx, place, text, style);
         }
     }

@@ -157,14 +157,14 @@ fn speed(node: &Node) -> u64 {
     node.mining.filter(|_| node.is_running()).map_or(0, |mining| mining.tries_per_second)
 }
 
-/// `Your message has reached 8 of 8 nodes in 4 hops, 204 ms`
+/// `Your rumor has reached 8 of 8 nodes in 4 hops, 204 ms`
 fn of_sent(snapshot: &Snapshot, host: Host, relay: &Relay) -> Progress {
     let (seen, running) = relay.seen;
     let mut is_outcome = seen >= running || snapshot.clock.elapsed >= relay.at + SETTLING;
     let mut text = match relay.kind {
         RelayKind::Block => format!("Your block {}", relay.height.unwrap_or_default()),
         RelayKind::Transaction => "Your payment".to_owned(),
-        _ => "Your message".to_owned(),
+        _ => "Your rumor".to_owned(),
     };
 
     if host.is_single(snapshot.nodes.len()) {

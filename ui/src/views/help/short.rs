@@ -1,4 +1,4 @@
-//! The keys that work in the current view and that its menu doesn't teach, on one screen.
+//! The keys that work in the current view, on one screen.
 
 use crate::canvas::layout;
 use crate::canvas::line_writer::width;
@@ -20,6 +20,8 @@ struct Entry {
     keys: Vec<String>,
     summary: &'static str,
     scope: Scope,
+    /// It acts on the network, rather than on what is shown.
+    is_in_menu: bool,
 }
 
 enum Line<'a> {
@@ -32,10 +34,8 @@ fn entries(ctx: &RenderContext<'_>, view: ViewId, can_filter: bool) -> Vec<Entry
     let has_its_key = |binding: &KeyBinding| {
         binding.keys.first().and_then(|key| ctx.keys.lookup(*key, mode, ctx.ui.key_context())) == Some(binding.action)
     };
-    let has_menu = ctx.keys.bindings().iter().any(|binding| binding.action == Action::Menu && has_its_key(binding));
     let works = |binding: &&KeyBinding| match binding.action {
         _ if !binding.is_enabled(mode, ctx.ui.key_context()) || !has_its_key(binding) => false,
-        _ if has_menu && binding.menu.is_some() => false,
         Action::Filter => can_filter,
         Action::Columns if view == ViewId::Messages => ctx.ui.shows_diagram(),
         Action::NextPanel | Action::PreviousPanel | Action::Enlarge => view.panels() > 1,
@@ -55,7 +55,7 @@ fn entries(ctx: &RenderContext<'_>, view: ViewId, can_filter: bool) -> Vec<Entry
         let key = key.label(ctx.glyphs.set);
         match entries.iter_mut().find(|entry| entry.summary == summary) {
             Some(entry) => entry.keys.push(key),
-            None => entries.push(Entry { keys: vec![key], summary, scope: binding.scope }),
+            None => entries.push(Entry { keys: vec![key], summary, scope: binding.scope, is_in_menu: binding.menu.is_some() }),
         }
     }
     // The keys of the stage are the ones that a presenter looks for.
@@ -77,10 +77,12 @@ pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, view: ViewId, can_fi
     let inside = ctx.frame(area, "Help", &note);
 
     let entries = entries(ctx, view, can_filter);
-    let (local, general): (Vec<&Entry>, Vec<&Entry>) = entries.iter().partition(|entry| entry.scope != Scope::Everywhere);
+    let (actions, others): (Vec<&Entry>, Vec<&Entry>) = entries.iter().partition(|entry| entry.is_in_menu);
+    let (local, general): (Vec<&Entry>, Vec<&Entry>) = others.into_iter().partition(|entry| entry.scope != Scope::Everywhere);
     let columns = usize::from((inside.width / ENTRY).clamp(1, MAX_COLUMNS));
     let here = if ctx.ui.stage().is_some() { "On the stage".to_owned() } else { format!("In {}", view.title(ctx.snapshot)) };
     let mut lines = section(here, &local, columns);
+    lines.extend(section("Actions".to_owned(), &actions, columns));
     lines.extend(section("Everywhere".to_owned(), &general, columns));
 
     let visible = scroll.visible(inside.height.into(), lines.len());

@@ -65,8 +65,8 @@ fn clicks_get_a_node_banned_and_bring_it_back() {
 fn message_and_payment_travel_over_the_map_and_stay_in_the_list() {
     play(2, (130, 40), |table| {
         table.type_in("jjj:publish\n").unwrap().unwrap();
-        table.await_line(1, "Your message has reached 8 of 8 nodes, the last after 4 hops");
-        table.assert_shows("your message in slow motion");
+        table.await_line(1, "Your rumor has reached 8 of 8 nodes, the last after 4 hops");
+        table.assert_shows("your rumor in slow motion");
         assert!(table.screen().lines().take(18).any(|row| row.contains('★')), "{}", table.screen());
 
         table.type_in("$n5\n1.50\n").unwrap().unwrap();
@@ -78,7 +78,7 @@ fn message_and_payment_travel_over_the_map_and_stay_in_the_list() {
         table.pass(Duration::from_secs(100));
         table.type_in("4");
         table.press(KeyCode::Char('G'));
-        table.assert_shows("★ your message");
+        table.assert_shows("★ your rumor");
         table.assert_shows("★ n3 paid n5 1.50");
     });
 }

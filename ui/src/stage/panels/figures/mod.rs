@@ -169,7 +169,7 @@ fn rows(ctx: &RenderContext<'_>, stage: &Stage, node: Option<&Node>, figure: Sta
             for hops in ctx.snapshot.nodes.iter().filter_map(|node| ctx.ui.spread.hops(node.index)) {
                 *counts.get_or_default(hops) += 1;
             }
-            let depth = counts.keys().max().copied().unwrap_or(0);
+            let depth = ctx.ui.spread.depth();
             for (hops, count) in counts.into_iter().skip(1) {
                 let style = ctx.theme.step(usize::from(hops - 1), depth.into());
                 rows.push((format::plural(hops.into(), "hop", "hops"), count, style));
