@@ -263,9 +263,6 @@ impl PopUp {
                 "One short line, which each node shows and passes on to its peers",
                 Some(Field::new("text", Unit::Sentence, None)),
             ),
-            HostCommand::Node(_, NodeRequest::Ban { .. }) => {
-                ("It can't reconnect meanwhile. An automatic ban gets longer each time", None)
-            }
             HostCommand::Node(_, NodeRequest::Pay { .. }) => ("Once it is in a block, you can no longer cancel it", None),
             HostCommand::Node(_, NodeRequest::Replace { .. }) => {
                 ("An earlier version can still win, if a miner has it already", None)

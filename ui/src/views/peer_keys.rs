@@ -5,7 +5,7 @@ use crate::input::popup::PopUp;
 use crate::keys::Action;
 use crate::state::UiState;
 use crate::state::peer_rows::PeerRow;
-use rumormill_scenario::state::model::{HostCommand, Node, NodeRequest};
+use rumormill_scenario::state::model::{HostCommand, HostKind, Node, NodeRequest};
 
 /// Handles one of these keys. `selected` is `None` unless the user sees which peer that is.
 pub(super) fn outcome(action: Action, ui: &UiState, selected: Option<PeerRow<'_>>) -> Outcome {
@@ -19,7 +19,7 @@ pub(super) fn outcome(action: Action, ui: &UiState, selected: Option<PeerRow<'_>
         Action::Unban => unban(node, selected),
         _ => match selected {
             None => Outcome::Rejected("select a peer first".to_owned()),
-            Some(row) if action == Action::Ban => ban(node, row),
+            Some(row) if action == Action::Ban => ban(ui, node, row),
             Some(PeerRow::Connected(peer)) => Outcome::Send(HostCommand::Node(
                 node.index,
                 NodeRequest::Disconnect { id: peer.id.clone(), name: peer.name.clone() },
@@ -41,7 +41,7 @@ fn forget(node: &Node, selected: Option<PeerRow<'_>>) -> Outcome {
     ))
 }
 
-fn ban(node: &Node, row: PeerRow<'_>) -> Outcome {
+fn ban(ui: &UiState, node: &Node, row: PeerRow<'_>) -> Outcome {
     if row.ban(node).is_some() {
         return Outcome::Rejected(format!("{} is already banned", row.name()));
     }
@@ -50,7 +50,16 @@ fn ban(node: &Node, row: PeerRow<'_>) -> Outcome {
     }
     let command =
         HostCommand::Node(node.index, NodeRequest::Ban { id: row.key().to_owned(), name: row.name().to_owned(), duration: None });
-    Outcome::Prompt(PopUp::new(format!("Ban {} on {}", row.name(), node.name), command))
+    let title = if ui.is_single() { format!("Ban {}", row.name()) } else { format!("Have {} ban {}", node.name, row.name()) };
+
+    let mut popup = PopUp::new(title, command);
+    popup.help = match ui.host.kind {
+        HostKind::Node if ui.host.is_public => "An automatic ban lasts 10 min at first, then 1 day, then 7 days",
+        HostKind::Node => "An automatic ban lasts 10 s at first, then 1 min, then 10 min",
+        // Only a node's own dashboard knows its profile.
+        _ => "An automatic ban is short at first, and gets longer each time",
+    };
+    Outcome::Prompt(popup)
 }
 
 fn unban(node: &Node, selected: Option<PeerRow<'_>>) -> Outcome {

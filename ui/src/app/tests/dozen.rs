@@ -165,7 +165,7 @@ fn short_help_fits_a_small_screen_and_has_only_keys_that_work() {
 
 #[test]
 fn short_help_of_a_cluster_has_its_main_actions() {
-    let mut app = showing(snapshots::partitioned(snapshots::TICK));
+    let mut app = showing(Snapshot { faults: Vec::new(), ..snapshots::partitioned(snapshots::TICK) });
     press(&mut app, "?");
     let page = screen(&mut app, (80, 24));
     for entry in ["M spread a rumor", "x kill the node", "u undo your action"] {

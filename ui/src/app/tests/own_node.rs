@@ -131,6 +131,17 @@ fn menu_and_help_have_the_faults_of_a_single_node() {
 }
 
 #[test]
+fn ban_form_has_only_the_lengths_that_apply() {
+    for (is_public, lengths) in [(false, "10 s at first"), (true, "10 min at first")] {
+        let mut run = own_node(1);
+        run.run_state.report(HostReport::Identity(Host { is_public, ..Host::single_node() }));
+        let mut app = showing(run.run_snapshot(1_000));
+        press(&mut app, "B");
+        assert_shows(&mut app, &["Ban :8001 ", lengths]);
+    }
+}
+
+#[test]
 fn first_view_offers_to_lift_the_ban_that_it_has_set() {
     let mut run = own_node(1);
     let mut app = showing(run.run_snapshot(1_000));

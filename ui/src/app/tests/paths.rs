@@ -108,7 +108,10 @@ fn paths_can_be_drawn_at_every_size() {
 #[test]
 fn bar_of_a_hop_keeps_its_color_while_the_rumor_spreads() {
     let figures = StagePanel::Figures { title: None, show: vec![StageFigure::Hops] };
-    let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, stage::with_stage(with_rumor(100), vec![figures]));
+    let mut snapshot = stage::with_stage(with_rumor(100), vec![figures]);
+    // A new note would skip the slow motion.
+    snapshot.story.clear();
+    let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, snapshot);
 
     let mut colors = Vec::new();
     for _ in 0..60 {

@@ -54,10 +54,7 @@ fn traffic_has_the_busiest_kinds_and_the_sum_of_the_others() {
     }
 
     let page = screen(snapshot.clone(), "3", (130, 40));
-    assert_in_order(
-        &page,
-        &["│ transaction", "│ announce", "│ block", "│ headers", "│ 3 others", " 60 B", "dropped 4 duplicates"],
-    );
+    assert_in_order(&page, &["│ transaction", "│ announce", "│ block", "│ headers", "│ ping", "dropped 4 duplicates"]);
     assert_in_order(&screen(snapshot, "3", (80, 24)), &["transaction", " others"]);
 }
 

@@ -18,8 +18,8 @@ const KIND: usize = 13;
 const MAX_KIND: usize = 22;
 /// Columns of the shortest bar that is worth drawing.
 const MIN_BAR: usize = 3;
-/// Rows of the list: the busiest kinds, and one for all others.
-const MAX_ROWS: usize = 5;
+/// The list takes this many rows before the remark below it gets one.
+const MIN_ROWS: usize = 5;
 /// With fewer rows, a header would leave none for the busiest kind.
 const ROOM_FOR_HEADER: u16 = 3;
 
@@ -87,7 +87,8 @@ pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, peer: &Peer, has_lef
         theme.outbound,
     );
 
-    let rows = rows(peer, MAX_ROWS.min(list.height.into()));
+    let height = usize::from(list.height);
+    let rows = rows(peer, if height > MIN_ROWS { height - 1 } else { height });
     let busiest = rows.iter().map(|row| row.bytes.0).max().unwrap_or(0);
     for (at, position) in layout::rows(list, 0..rows.len()) {
         let Row { kind: ref name, bytes: (received, sent) } = rows[position];
@@ -99,7 +100,7 @@ pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, peer: &Peer, has_lef
         writer.end_at(NUMBER).right(NUMBER, &format::bytes(sent), theme.text);
     }
 
-    if usize::from(list.height) > rows.len()
+    if height > rows.len()
         && let Some((text, style)) = remark(theme, peer)
     {
         ctx.line(layout::bottom(list, 1).1).put(&text, style);

@@ -37,6 +37,8 @@ fn entries(ctx: &RenderContext<'_>, view: ViewId, can_filter: bool) -> Vec<Entry
     let works = |binding: &&KeyBinding| match binding.action {
         _ if !binding.is_enabled(mode, ctx.ui.key_context()) || !has_its_key(binding) => false,
         Action::Filter => can_filter,
+        // People want to know that they can undo an action before they try one.
+        Action::Undo => true,
         Action::Columns if view == ViewId::Messages => ctx.ui.shows_diagram(),
         Action::NextPanel | Action::PreviousPanel | Action::Enlarge => view.panels() > 1,
         action => has_use(ctx.ui, action),
