@@ -21,7 +21,7 @@ pub(super) fn starts_with_picker() -> bool {
 pub(super) fn without_terminal() -> String {
     format!(
         "Nothing was started, because the menu of demos, clusters and lessons needs a terminal.\n\
-         Next, run this in a terminal, or read a demo as text: {} cluster partition-heal --brief",
+         Next, run it in a terminal, or read a demo as text: {} cluster partition-heal --brief",
         shell::program()
     )
 }

@@ -108,10 +108,10 @@ fn mean_bytes(values: Vec<u64>) -> String {
 /// Explains the traffic of a row for several nodes, and counts those with the first remark among them.
 fn remark_on_several(nodes: &[&NodeRow]) -> String {
     let remarked = nodes.iter().filter(|node| !node.remark.is_empty());
-    let Some(first) = remarked.clone().next() else { return "on average".to_owned() };
+    let Some(first) = remarked.clone().next() else { return "average traffic".to_owned() };
 
     let alike = remarked.filter(|node| node.remark == first.remark).count();
-    format!("on average; {}: {}", sanitize(&first.remark), exact(alike as u64))
+    format!("average traffic; {}: {}", sanitize(&first.remark), exact(alike as u64))
 }
 
 #[cfg(test)]
@@ -141,7 +141,7 @@ mod tests {
 
         let table = text(&nodes(10));
         assert_eq!(table.lines().count(), MAX_LINES);
-        assert_eq!(table.lines().last(), Some("2 more      20  2 to 3          +4    1.0 kB  2.0 kB  on average"));
+        assert_eq!(table.lines().last(), Some("2 more      20  2 to 3          +4    1.0 kB  2.0 kB  average traffic"));
     }
 
     #[test]

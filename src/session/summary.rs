@@ -6,7 +6,8 @@ use rumormill_node::util::sanitize;
 use rumormill_scenario::measure::NodeRow;
 use rumormill_scenario::state::diagnosis::Assessment;
 use rumormill_scenario::state::model::{Node, Peer, Snapshot};
-use rumormill_scenario::values::format::{coins, duration, exact, plural};
+use rumormill_scenario::values::format::{coins, exact, format_duration, plural};
+use std::time::Duration;
 
 /// Further problems are only counted.
 const LISTED_PROBLEMS: usize = 3;
@@ -16,16 +17,16 @@ pub(super) fn of_node(run: &LiveRun, end: &str) -> Option<String> {
     let (snapshot, assessment) = run.assessed();
     let node = snapshot.nodes.first()?;
 
-    let mut rows = vec![NodeRow { remark: "this node".to_owned(), ..node_row(run, &snapshot, node) }];
+    let mut rows = vec![NodeRow { remark: "this node, in all".to_owned(), ..node_row(run, &snapshot, node) }];
     for peer in node.peers.iter().filter(|peer| peer.is_ready) {
-        rows.push(peer_row(peer, "peer"));
+        rows.push(peer_row(peer, "with this peer"));
     }
     for absent in &node.absent_peers {
-        rows.extend(absent.last_seen.as_deref().map(|peer| peer_row(peer, "former peer")));
+        rows.extend(absent.last_seen.as_deref().map(|peer| peer_row(peer, "with this former peer")));
     }
 
     let mut lines = vec![
-        format!("The node {} ran for {}, until {end}.", node.name, duration(snapshot.clock.position())),
+        format!("The node {} ran for {}, until {end}.", node.name, run_time(&snapshot)),
         format!(
             "It mined {}, and received {} from its peers.",
             plural(node.blocks_mined, "block", "blocks"),
@@ -53,13 +54,18 @@ pub(crate) fn of_watch(run: &LiveRun) -> Option<String> {
     }
 
     let nodes = plural(rows.len() as u64, "node", "nodes");
-    let mut lines = vec![format!("Watched {nodes} for {}.", duration(snapshot.clock.position()))];
+    let mut lines = vec![format!("Watched {nodes} for {}.", run_time(&snapshot))];
     if !snapshot.other_networks.is_empty() {
         let networks = plural(snapshot.other_networks.len() as u64, "other network", "other networks");
         lines.push(format!("This summary leaves out your nodes on {networks}."));
     }
     lines.extend(final_state(&assessment));
     Some(below_table(&rows, &lines))
+}
+
+/// In whole seconds, as in the summary of a cluster.
+fn run_time(snapshot: &Snapshot) -> String {
+    format_duration(Duration::from_secs(snapshot.clock.position().as_secs()))
 }
 
 fn below_table(rows: &[NodeRow], lines: &[String]) -> String {
@@ -106,7 +112,7 @@ fn final_state(assessment: &Assessment) -> Vec<String> {
 
     let problems = assessment.problems();
     for group in problems.iter().take(LISTED_PROBLEMS) {
-        lines.push(format!("  problem: {}", group.problem.text));
+        lines.push(format!("  {}", group.problem.text));
     }
     if let more @ 1.. = problems.len().saturating_sub(LISTED_PROBLEMS) {
         lines.push(format!("  and {}", plural(more as u64, "more problem", "more problems")));

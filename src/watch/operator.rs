@@ -71,7 +71,7 @@ pub(crate) async fn run(watch: &Watch<'_>, shutdown: Shutdown) -> Result<ExitCod
         report::print_summary(&last, None, watch.record);
     }
     if let Some(summary) = summary {
-        let advice = "Next, run this in a terminal to watch the nodes on the dashboard.";
+        let advice = "Next, run `rumormill watch` in a terminal to see the dashboard.";
         report::print_after_log(&format!("{summary}\n\n{advice}"), watch.record);
     }
     Ok(reason.exit_code())

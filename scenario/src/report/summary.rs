@@ -353,7 +353,8 @@ fn listed(lines: &[ExpectationLine], verdict: Verdict) -> Vec<String> {
     let mut texts = Vec::new();
     for line in lines.iter().filter(|line| line.verdict == verdict) {
         let text = match verdict {
-            Verdict::Missed => format!("missed: {} ({})", line.text, line.measured),
+            Verdict::Missed => format!("missed: {} (actual: {})", line.text, line.measured),
+            Verdict::Pending => format!("not decided: {} (so far: {})", line.text, line.measured),
             _ => format_expectation(line),
         };
         texts.push(format!("  {}", sanitize(&text)));

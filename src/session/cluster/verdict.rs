@@ -9,8 +9,8 @@ use crate::shutdown::{Reason, Shutdown};
 use rumormill_scenario::preset::Sequel;
 use rumormill_scenario::report::Report;
 use rumormill_scenario::state::model::Verdict;
-use rumormill_scenario::values::shell;
-use rumormill_scenario::{Preset, RunResult};
+use rumormill_scenario::values::{format_duration, shell};
+use rumormill_scenario::{Outcome, RunResult};
 use std::io::{self, IsTerminal};
 use std::process::ExitCode;
 use std::time::Duration;
@@ -61,7 +61,7 @@ pub(super) fn report(
     written?;
 
     if shutdown.reason() != Some(Reason::OutputClosed)
-        && let Some(advice) = ending.advice(&plan.preset)
+        && let Some(advice) = ending.advice(plan, outcome)
     {
         write_stderr(format_args!("\n{advice}"));
     }
@@ -117,18 +117,25 @@ impl Ending {
     }
 
     /// What to try next.
-    fn advice(self, preset: &Preset) -> Option<String> {
-        const WATCH: &str = "Next, run this in a terminal without --brief, to watch it on the dashboard.";
-        match (self, Sequel::of_demo(&preset.name)) {
-            (Self::AfterLog, _) => Some(
-                "Next, run this in a terminal to watch it on the dashboard, or add --brief to read the main events.".to_owned(),
-            ),
-            (Self::Brief, Some(demo @ Sequel::Demo(_))) => {
-                Some(format!("{WATCH}\nOr read the next demo: {} --brief", demo.command()))
+    fn advice(self, plan: &ClusterPlan<'_>, outcome: &Outcome) -> Option<String> {
+        let other = match (self, Sequel::of_demo(&plan.preset.name)) {
+            (Self::Account | Self::Usual, _) => return None,
+            (Self::AfterLog, _) => "Or add --brief to read just the main events.".to_owned(),
+            (Self::Brief, Some(demo @ Sequel::Demo(_))) => format!("Or read the next demo: {} --brief", demo.command()),
+            (Self::Brief, _) => format!("Or pick another preset: {} preset list", shell::program()),
+        };
+
+        let without = if self == Self::Brief { " without --brief" } else { "" };
+        let first = match plan.run_settings.duration {
+            Some(duration) if !outcome.has_verdict => {
+                format!(
+                    "Next, let it run for {} to get a verdict, or in a terminal{without} to see the dashboard.",
+                    format_duration(duration)
+                )
             }
-            (Self::Brief, _) => Some(format!("{WATCH}\nOr pick another preset: {} preset list", shell::program())),
-            (Self::Account | Self::Usual, _) => None,
-        }
+            _ => format!("Next, run it in a terminal{without} to see the dashboard."),
+        };
+        Some(format!("{first}\n{other}"))
     }
 }
 

@@ -68,9 +68,13 @@ fn summary(plan: &StartPlan<'_>, running: &RunningNode, session: &NodeSession, s
         text.push_str(&format!("\nIts log is in {}.", log.directory.display()));
     }
 
-    text.push_str("\n\nNext, run this in a terminal to watch the node on the dashboard.");
+    text.push_str("\n\nNext, run it in a terminal to see the dashboard.");
     if running.rpc.is_some() && plan.listen.port() != 0 {
-        text.push_str(&format!("\nOr check on it while it runs: {} status {}", shell::program(), plan.listen.port()));
+        text.push_str(&format!(
+            "\nOr start it again, and check on it from elsewhere: {} status {}",
+            shell::program(),
+            plan.listen.port()
+        ));
     }
     Some(text)
 }
