@@ -152,16 +152,6 @@ impl Propagation {
         true
     }
 
-    /// A node submitted a transaction. One from an adversary counts but isn't timed, like its blocks.
-    pub(super) fn on_submitted(&mut self, id: &[u8; 32], at: Time, node: u32, is_honest: bool) {
-        if self.on_created(id, at, node)
-            && let Some(trace) = self.traces.get_mut(&id_prefix(id))
-        {
-            trace.is_timed = is_honest;
-            trace.reached = u32::from(is_honest);
-        }
-    }
-
     /// A node published a message, or started a rumor. `audience` says of each node whether it is honest and running.
     pub(super) fn on_published(&mut self, id: &[u8; 32], at: Time, node: u32, audience: Vec<bool>) {
         let running = audience.iter().filter(|is_running| **is_running).count() as u32;

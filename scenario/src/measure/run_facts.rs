@@ -369,7 +369,9 @@ impl RunFacts {
             }
             Event::TransactionAccepted { id, from: None } => {
                 self.series.on_created(id.0, None, at, node);
-                self.transactions.on_submitted(&id.0, at, node, is_honest);
+                if is_honest {
+                    self.transactions.on_created(&id.0, at, node);
+                }
             }
             Event::Published { id, from: None, .. } if is_honest => {
                 self.published.on_published(&id.0, at, node, self.network.audience())

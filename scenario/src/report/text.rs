@@ -73,7 +73,7 @@ impl Report<'_> {
             let _ = writeln!(text, "measured from {} on{reached}", format_duration(from));
         }
         if !self.is_chainless() {
-            let _ = writeln!(text, "blocks: {}", format_propagation(&self.facts.blocks, ""));
+            let _ = writeln!(text, "blocks: {}", format_items(&self.facts.blocks));
         }
         if let Some(rate) = scope.real(Measure::StaleRate) {
             let _ = writeln!(text, "stale blocks, which are not on the main chain: {:.1}%", rate * 100.0);
@@ -81,9 +81,9 @@ impl Report<'_> {
         for (name, arrivals) in arrival_times(self.plan, self.facts).filter(|(_, arrivals)| arrivals.count > 0) {
             let _ = writeln!(text, "{}", format_arrivals(name, arrivals));
         }
-        if !self.is_chainless() || self.facts.transactions.created > 0 {
-            // Nodes don't report the ids of those that they only get in a block.
-            let _ = writeln!(text, "transactions: {}", format_propagation(&self.facts.transactions, " by relay"));
+        let (submitted, _) = self.facts.measured_transfers();
+        if !self.is_chainless() || submitted > 0 {
+            let _ = writeln!(text, "transactions: {}", format_transactions(submitted, &self.facts.transactions));
         }
         for (band, FeeBand { fees, waits, waiting }) in self.facts.fee_waits.bands.iter().enumerate() {
             let (lowest, highest) = (format::coins(fees.0), format::coins(fees.1));
@@ -103,7 +103,7 @@ impl Report<'_> {
             );
         }
         if self.facts.published.created > 0 {
-            let _ = writeln!(text, "published messages: {}", format_propagation(&self.facts.published, ""));
+            let _ = writeln!(text, "published messages: {}", format_items(&self.facts.published));
         }
         if let Some(protocol) = ProtocolFigures::of(self.facts) {
             let _ = writeln!(text, "protocol: {}", format_protocol(&protocol));
@@ -195,9 +195,23 @@ fn format_protocol(figures: &ProtocolFigures) -> String {
     format!("{} messages, {} bytes; {spread}", figures.messages, figures.bytes)
 }
 
+fn format_items(items: &Propagation) -> String {
+    format!("{} created, {}", items.created, format_propagation(items, ""))
+}
+
+/// It counts all that were `submitted`, as the summary does, although only those of honest nodes are `traced`.
+fn format_transactions(submitted: u64, traced: &Propagation) -> String {
+    // Nodes don't report the ids of those that they only get in a block.
+    let mut text = format!("{submitted} created, {}", format_propagation(traced, " by relay"));
+    if let untraced @ 1.. = submitted.saturating_sub(traced.created) {
+        let _ = write!(text, "; {untraced} from adversaries weren't traced");
+    }
+    text
+}
+
 fn format_propagation(items: &Propagation, route: &str) -> String {
     let [half, most, all] = &items.times;
-    let mut text = format!("{} created, {} reached 95% of the nodes{route}", items.created, items.reached_95_percent);
+    let mut text = format!("{} reached 95% of the nodes{route}", items.reached_95_percent);
     for (name, time) in [("median p50", half.median()), ("p95", most.median()), ("all", all.median()), ("worst p95", most.max())]
     {
         if let Some(time) = time {
