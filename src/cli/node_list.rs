@@ -1,7 +1,7 @@
 //! What a bare `rumormill status` shows if several nodes answer: a row for each.
 
 use super::other_nodes::OtherNodes;
-use super::status::health;
+use super::status::health_phrase;
 use crate::output::{align, write_stdout};
 use crate::rpc::NodeStatus;
 use crate::rpc::client::Client;
@@ -46,7 +46,7 @@ fn row(node: &str, status: Option<&NodeStatus>) -> Vec<String> {
             status.label.as_ref().unwrap_or(&status.name).clone(),
             format::exact(status.height),
             status.peers.to_string(),
-            health(status),
+            health_phrase(&status.health, &status.state),
         ],
         None => ["?", "?", "?", "no answer"].map(str::to_owned),
     };

@@ -65,7 +65,7 @@ The exit code is 0 if the node and the network around it are healthy, and otherw
 /// The number of events that are listed.
 const EVENTS: usize = 10;
 /// A report of this many rows may scroll its first line away.
-const SMALL_SCREEN: usize = 22;
+const SMALL_SCREEN: usize = 21;
 
 impl StatusArguments {
     /// The node, and how long to wait for it.
@@ -258,15 +258,15 @@ fn sync_line(sync: &SyncStatus) -> String {
 /// `alice · healthy`
 fn verdict(status: &NodeStatus) -> String {
     let name = status.label.as_ref().unwrap_or(&status.name);
-    sanitize(&format!("{name} · {}", health(status)))
+    sanitize(&format!("{name} · {}", health_phrase(&status.health, &status.state)))
 }
 
 /// The health that scripts get, as a phrase: `healthy, syncing` in place of `HEALTHY 1 syncing`.
-pub(super) fn health(status: &NodeStatus) -> String {
-    match status.health.strip_prefix("HEALTHY ") {
-        Some(_) if status.state == "syncing" => "healthy, syncing".to_owned(),
+pub(super) fn health_phrase(health: &str, node_state: &str) -> String {
+    match health.strip_prefix("HEALTHY ") {
+        Some(_) if node_state == "syncing" => "healthy, syncing".to_owned(),
         Some(details) => format!("healthy, {details}"),
-        None => status.health.to_lowercase(),
+        None => health.to_lowercase(),
     }
 }
 
@@ -316,4 +316,16 @@ fn describe(status: &NodeStatus, overview: Option<&Overview>, rpc: &str) -> Stri
         line("disk", format::bytes(bytes));
     }
     text
+}
+
+#[cfg(test)]
+mod tests {
+    use super::health_phrase;
+
+    #[test]
+    fn node_that_syncs_is_not_counted_like_a_cluster() {
+        assert_eq!(health_phrase("HEALTHY 1 syncing", "syncing"), "healthy, syncing");
+        assert_eq!(health_phrase("HEALTHY 2 syncing", "ok"), "healthy, 2 syncing");
+        assert_eq!(health_phrase("DEGRADED no peers", "ok"), "degraded no peers");
+    }
 }

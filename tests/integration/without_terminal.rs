@@ -158,6 +158,10 @@ fn node_and_watch_end_with_a_table_a_summary_and_advice() {
     ben.wait_for("at the tip, height 3");
     watch.wait_for("new peer ben");
 
+    let (_, report, errors) = run_in(home, "status ann");
+    assert_has(&errors, &["Status of ann · ", "rumormill watch ann"]);
+    assert_eq!(report.matches("ann · ").count(), 1, "{report}");
+
     let ending = watch.stop();
     assert_eq!(row(&ending, "ann")[1..3], ["3", "1"]);
     assert_has(&ending, &["reputation", "Watched 1 node for ", "Final state: ", "Next, "]);
