@@ -104,7 +104,7 @@ fn status_of_a_frozen_node_says_since_when() {
     let home = tempfile::tempdir().unwrap();
     let home = home.path();
     let ann = node(home, "ann", "");
-    signal(&ann, Signal::STOP);
+    ann.freeze();
 
     let (code, _, error) = run_in(home, "status ann");
     assert!(code == Some(1) && error.contains("does not answer") && error.contains("no sign of life since "), "{error}");

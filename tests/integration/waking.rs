@@ -121,7 +121,7 @@ fn suspended_cluster_says_so() {
     let home = home.path();
     let cluster = lab::up(home, "lab", "lab.toml");
 
-    kill_process(Pid::from_child(&cluster.0), Signal::STOP).unwrap();
+    cluster.freeze();
     // Less than five seconds count as a busy machine.
     std::thread::sleep(Duration::from_secs(6));
     kill_process(Pid::from_child(&cluster.0), Signal::CONT).unwrap();

@@ -43,17 +43,13 @@ impl Job {
 
     /// Stops it as `timeout` does, and returns its last 20 lines.
     fn stop(mut self) -> String {
-        signal(&self.process, Signal::TERM);
+        kill_process(Pid::from_child(&self.process.0), Signal::TERM).unwrap();
         assert!(self.process.0.wait().unwrap().success());
 
         let log = fs::read_to_string(&self.log).unwrap();
         let lines: Vec<&str> = log.lines().collect();
         lines[lines.len().saturating_sub(20)..].join("\n")
     }
-}
-
-fn signal(process: &Background, signal: Signal) {
-    kill_process(Pid::from_child(&process.0), signal).unwrap();
 }
 
 fn node(home: &Path, name: &str, more: &str) -> Background {
@@ -196,19 +192,19 @@ fn status_lists_several_nodes_and_names_frozen_ones() {
     let ben = node(home, "ben", "--data-dir ben");
     let cyd = node(home, "cyd", "--data-dir cyd");
 
-    signal(&cyd, Signal::STOP);
+    cyd.freeze();
     let (code, list, errors) = run_in(home, "status");
     assert_eq!(code, Some(2));
     assert_has(&list, &["height", " ann ", " ben ", "cyd (", "is frozen"]);
     assert_has(&errors, &["several nodes", "cyd ("]);
 
-    signal(&ben, Signal::STOP);
+    ben.freeze();
     let (code, report, _) = run_in(home, "status");
     assert_eq!(code, Some(0));
     assert_has(&report, &["ann · ", "ben (", "cyd ("]);
     assert_eq!(output_of(home, "status ann --json").matches("is frozen").count(), 2);
 
-    signal(&ann, Signal::STOP);
+    ann.freeze();
     let (code, _, errors) = run_in(home, "status");
     assert_eq!((code, errors.matches("is frozen").count()), (Some(1), 3), "{errors}");
 }

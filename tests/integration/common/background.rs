@@ -17,6 +17,19 @@ impl Drop for Background {
     }
 }
 
+#[cfg(unix)]
+impl Background {
+    /// Suspends the process, and returns once it stands still. A thread that is waiting for the disk can delay that by seconds.
+    pub(crate) fn freeze(&self) {
+        use rustix::process::{Pid, Signal, WaitOptions, kill_process, waitpid};
+
+        let process = Pid::from_child(&self.0);
+        kill_process(process, Signal::STOP).unwrap();
+        let (_, status) = waitpid(Some(process), WaitOptions::UNTRACED).unwrap().unwrap();
+        assert!(status.stopped(), "{status:?}");
+    }
+}
+
 /// The program with its own directory for data.
 pub(crate) fn program(home: &Path) -> Command {
     let mut command = rumormill();
