@@ -201,10 +201,7 @@ impl<'a> Results<'a> {
             }
             if report::is_for_people(self.cluster.session.format) {
                 write_stdout(&format!("\n{}\n", seeds_summary::text(&runs.reports, count)));
-            } else if self.cluster.session.ends_with_summary(self.shutdown) {
-                report::print_after_log(&seeds_summary::text(&runs.reports, count), None);
-            }
-            if !self.failed_seeds.is_empty() && !report::is_for_people(self.cluster.session.format) {
+            } else if !self.failed_seeds.is_empty() {
                 // In a long search, their lines have scrolled away.
                 let seeds: Vec<_> = self.failed_seeds.iter().map(u64::to_string).collect();
                 write_stderr(format_args!("failed seeds: {}", seeds.join(",")));

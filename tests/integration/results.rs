@@ -132,8 +132,7 @@ fn interrupted_series_keeps_the_completed_runs() {
     assert!(runs.len() >= 2 && runs.iter().all(|run| run["verdict"] == "met"), "{json}");
     assert_eq!(out.lines().filter(|line| line.starts_with("seed ")).count(), runs.len(), "{out}");
     assert!(out.contains(&format!("{} of 1000000 runs", runs.len())), "{out}");
-    assert!(errors.starts_with(&format!("ended after {} of 1000000 runs\n", runs.len())), "{errors}");
-    assert!(errors.ends_with(&format!("{0} of {0} runs passed.\n", runs.len())), "{errors}");
+    assert_eq!(errors, format!("ended after {} of 1000000 runs\n", runs.len()));
 }
 
 #[test]
