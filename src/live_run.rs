@@ -190,6 +190,12 @@ impl LiveRun {
         }
     }
 
+    /// Tells the dashboard of `watch` about the clusters that it can't reach.
+    #[cfg(feature = "rpc")]
+    pub(crate) fn set_unreachable(&self, sentences: Vec<String>) {
+        self.process().fold.state.set_unreachable(sentences);
+    }
+
     /// Adds a warning to the log lines.
     pub fn warn(&self, target: &str, text: String) {
         let (level, target) = (LogLevel::Warn, target.to_owned());

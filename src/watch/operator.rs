@@ -9,7 +9,7 @@ use crate::session::{RunClock, Session, SessionPlan, signals, summary};
 use crate::shutdown::Shutdown;
 use crate::timer;
 use rumormill_scenario::class::Aggregator;
-use rumormill_scenario::state::model::{Host, HostReport, RunKind};
+use rumormill_scenario::state::model::{Host, RunKind};
 use rumormill_scenario::state::{RunInfo, tee};
 use rumormill_scenario::system_time;
 use std::pin::pin;
@@ -84,11 +84,14 @@ fn report_unreachable(known: &mut Vec<String>, plan: &SessionPlan<'_>, session: 
         return;
     }
 
-    session.outputs.report(HostReport::Unreachable(sentences.clone()));
+    let dashboard = if plan.has_dashboard() { session.outputs.state.as_deref() } else { None };
+    if let Some(run) = dashboard {
+        run.set_unreachable(sentences.clone());
+    }
     for sentence in sentences.iter().filter(|sentence| !known.contains(sentence)) {
-        match &session.outputs.state {
-            Some(run) if plan.has_dashboard() => run.warn("watch", sentence.clone()),
-            _ => write_stderr(format_args!("warning: {sentence}")),
+        match dashboard {
+            Some(run) => run.warn("watch", sentence.clone()),
+            None => write_stderr(format_args!("warning: {sentence}")),
         }
     }
     *known = sentences;

@@ -17,7 +17,6 @@ pub enum HostReport {
     Identity(Host),
     Directions(Directions),
     HiddenExpectations(usize),
-    Unreachable(Vec<String>),
 }
 
 #[doc(hidden)]
@@ -50,7 +49,6 @@ impl HostStatus {
             HostReport::Identity(host) => self.identity = Some(host),
             HostReport::Directions(directions) => self.directions = directions,
             HostReport::HiddenExpectations(count) => self.hidden_expectations = count,
-            HostReport::Unreachable(sentences) => self.unreachable = sentences,
         }
     }
 

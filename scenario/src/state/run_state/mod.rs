@@ -83,6 +83,12 @@ impl RunState {
         Arc::make_mut(&mut self.host).update(report);
     }
 
+    /// Sets [`HostStatus::unreachable`], for which the released [`HostReport`] has no variant.
+    #[doc(hidden)]
+    pub fn set_unreachable(&mut self, sentences: Vec<String>) {
+        Arc::make_mut(&mut self.host).unreachable = sentences;
+    }
+
     fn host(&self) -> Host {
         self.host.identity(&self.base)
     }

@@ -117,7 +117,7 @@ fn empty_watch_names_a_cluster_that_it_cannot_reach() {
     let page = text(&drawn(&mut dozen::showing(run.run_snapshot(1_000)), 80, 24));
     assert!(page.contains("None of your nodes runs"), "{page}");
 
-    run.run_state.report(HostReport::Unreachable(vec!["your cluster hello has no RPC server".to_owned()]));
+    run.run_state.set_unreachable(vec!["your cluster hello has no RPC server".to_owned()]);
     let page = text(&drawn(&mut dozen::showing(run.run_snapshot(2_000)), 80, 24));
     assert!(page.contains("your cluster hello has no RPC server") && !page.contains("None of"), "{page}");
 }
