@@ -11,7 +11,7 @@ use rumormill_scenario::values::shell;
 #[derive(Default)]
 pub(super) struct OtherNodes {
     pub crashed: Vec<Stopped>,
-    /// Those that are running, and why the report doesn't have them.
+    /// The running nodes and clusters that the report leaves out, each with the reason.
     pub running: Vec<Unreachable>,
 }
 

@@ -35,7 +35,7 @@ pub(crate) fn text(nodes: &[NodeRow]) -> String {
 /// How much a node stands out, the most first.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Interest {
-    /// It's honest, and more than a block away from the others. A single block may just be on its way.
+    /// An honest node that is more than a block away from the others. A single block may just be on its way.
     OutOfStep,
     Remarked,
     Distrusted,

@@ -16,7 +16,7 @@ pub(crate) struct ServerlessCluster {
     /// The name of its preset.
     pub name: String,
     pub process: u32,
-    /// It runs with `--seeds`, which rules out a server.
+    /// Whether the cluster runs with `--seeds`, which rules out a server.
     pub has_several_seeds: bool,
 }
 
@@ -35,14 +35,16 @@ impl ServerlessCluster {
         Some(listing)
     }
 
-    /// Those of this user that are running.
+    /// The user's clusters that are running without a server.
     #[cfg(feature = "rpc")]
     pub(crate) fn all() -> Vec<Self> {
-        let read = |folder: &PathBuf| {
-            let json = super::read_line(&folder.join(DESCRIPTION_FILE)).ok()?;
-            serde_json::from_slice(json.as_bytes()).ok()
-        };
-        super::files::running().iter().filter_map(read).collect()
+        super::files::running().iter().filter_map(|folder| Self::read(folder)).collect()
+    }
+
+    #[cfg(feature = "rpc")]
+    fn read(folder: &std::path::Path) -> Option<Self> {
+        let json = super::read_line(&folder.join(DESCRIPTION_FILE)).ok()?;
+        serde_json::from_slice(json.as_bytes()).ok()
     }
 }
 

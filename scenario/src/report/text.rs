@@ -199,7 +199,7 @@ fn format_items(items: &Propagation) -> String {
     format!("{} created, {}", items.created, format_propagation(items, ""))
 }
 
-/// It counts all that were `submitted`, as the summary does, although only those of honest nodes are `traced`.
+/// Counts all `submitted` transactions, as the summary does, although only those of honest nodes are `traced`.
 fn format_transactions(submitted: u64, traced: &Propagation) -> String {
     // Nodes don't report the ids of those that they only get in a block.
     let mut text = format!("{submitted} created, {}", format_propagation(traced, " by relay"));

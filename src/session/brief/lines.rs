@@ -134,7 +134,7 @@ impl Brief {
         std::mem::take(&mut self.settled)
     }
 
-    /// Tells what happened before `until`, as the dashboard lists it at `now`. Returns that snapshot.
+    /// Prints the lines from before `until`, using the dashboard's events as of `now`. Returns the snapshot that it has taken for that.
     fn look(&mut self, now: Time, until: Time) -> Arc<Snapshot> {
         let snapshot = self.state.run_snapshot(now);
         let oldest_first = snapshot.pasts.iter().flat_map(|past| past.events.iter().rev());

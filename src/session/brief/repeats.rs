@@ -13,7 +13,7 @@ const FORGOTTEN_AFTER: Duration = Duration::from_secs(5 * 60);
 #[derive(Default)]
 pub(super) struct Repeats {
     notes: SmallSet<String>,
-    /// By their [`pattern`].
+    /// How often each [`pattern`] of event has occurred lately.
     events: SmallMap<String, Occurrences>,
     /// The events that were left out and haven't been counted in a line yet.
     left_out: u64,

@@ -29,7 +29,7 @@ const LAG: Panel = 2;
 const MIN_BLOCKS: u16 = 6;
 /// Smallest height of the chart.
 const MIN_CHART: u16 = 5;
-/// Its largest height. It mostly has a few bars, and a higher chart tells no more.
+/// Largest height of the chart, which mostly has just a few bars.
 const MAX_CHART: u16 = 7;
 
 #[derive(Clone)]

@@ -20,7 +20,7 @@ struct Entry {
     keys: Vec<String>,
     summary: &'static str,
     scope: Scope,
-    /// It acts on the network, rather than on what is shown.
+    /// Whether the menu lists the key too, which means that it acts on the network rather than on the view.
     is_in_menu: bool,
 }
 
