@@ -17,12 +17,12 @@ pub(super) fn of_node(run: &LiveRun, end: &str) -> Option<String> {
     let (snapshot, assessment) = run.assessed();
     let node = snapshot.nodes.first()?;
 
-    let mut rows = vec![NodeRow { remark: "this node, in all".to_owned(), ..node_row(run, &snapshot, node) }];
+    let mut rows = vec![NodeRow { remark: "this node, and below it by peer".to_owned(), ..node_row(run, &snapshot, node) }];
     for peer in node.peers.iter().filter(|peer| peer.is_ready) {
-        rows.push(peer_row(peer, "with this peer"));
+        rows.push(peer_row(peer, "peer"));
     }
     for absent in &node.absent_peers {
-        rows.extend(absent.last_seen.as_deref().map(|peer| peer_row(peer, "with this former peer")));
+        rows.extend(absent.last_seen.as_deref().map(|peer| peer_row(peer, "former peer")));
     }
 
     let mut lines = vec![

@@ -164,7 +164,7 @@ fn node_and_watch_end_with_a_table_a_summary_and_advice() {
 
     let ending = ben.stop();
     assert_eq!(row(&ending, "ben")[1..3], ["3", "1"]);
-    assert_eq!(row(&ending, "ann").last(), Some(&"with this peer"));
+    assert_eq!(row(&ending, "ann").last(), Some(&"peer"));
     assert_has(&ending, &["The node ben ran for ", "and received 3", "Final state: in sync at block 3.", "Next, "]);
 }
 
